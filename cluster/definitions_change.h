@@ -11,7 +11,7 @@
 #define VRMS_CLUSTER_DEFINITIONS_CHANGE_H
 
 #include "cluster/definitions_sync.h"
-#include "hypervisor/definition_record.h"
+#include "hypervisor/records/definition_record.h"
 
 /* Checks an edit by hand of the XML `old`.  ret_xml is the edit with what it has left open, which
  * the caller frees.  Returns -EAGAIN if it cannot tell now, and another negative errno as a

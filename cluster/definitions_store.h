@@ -1,5 +1,6 @@
 /* definitions_store.h - stores one host's copies of the VMs' definitions together with their
- * records (hypervisor/definition_record.h), by the rule in hypervisor/definition_rule.h.
+ * records (hypervisor/records/definition_record.h), by the rule in
+ * hypervisor/records/definition_rule.h.
  *
  *   FOLDER/NAME.xml             the definition that the resource agent starts
  *   FOLDER/NAME.conflict-HASH   XML that had to make way for a version that was not based on it
@@ -17,7 +18,7 @@
 #ifndef VRMS_CLUSTER_DEFINITIONS_STORE_H
 #define VRMS_CLUSTER_DEFINITIONS_STORE_H
 
-#include "hypervisor/definition_record.h"
+#include "hypervisor/records/definition_record.h"
 
 #define VRMS_STORE_REFUSED ".conflict-refused"
 

@@ -11,7 +11,7 @@
 #include "common/xml_read.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/local_path.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 #include "lvm/domain.h"
 
 /* An answer has a size limit, and nobody reads more conflicts than these. */

@@ -9,8 +9,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "hypervisor/libvirt_rpc.h"
-#include "hypervisor/worker.h"
+#include "hypervisor/libvirt/libvirt_rpc.h"
+#include "hypervisor/libvirt/worker.h"
 #include "common/device.h"
 #include "common/file.h"
 

@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "hypervisor/libvirt_call.h"
-#include "hypervisor/libvirt_connect.h"
-#include "hypervisor/worker.h"
+#include "hypervisor/libvirt/libvirt_call.h"
+#include "hypervisor/libvirt/libvirt_connect.h"
+#include "hypervisor/libvirt/worker.h"
 
 enum { AGAIN_MS = 200, LOOK_MS = 10, GRACE_MS = 1000 };
 

@@ -11,7 +11,7 @@
 
 #include "agents/power/fence_libvirt.h"
 #include "config.h"
-#include "hypervisor/libvirt_connect.h"
+#include "hypervisor/libvirt/libvirt_connect.h"
 #include "ocf/fence.h"
 
 enum { ANSWER_TIMEOUT_MS = 20000 }; /* when Pacemaker sets no other */

@@ -12,8 +12,8 @@
  * start-failure-is-fatal is off.  It does so when config or a program that the VM needs is missing
  * (-ENOENT), and when the host has no such hypervisor (-ENOSYS).
  *
- * No error of libvirt (hypervisor/libvirt_error.c) proves that the VM can run nowhere, not even a
- * definition that it rejects: another host may have another version, processor or disk. */
+ * No error of libvirt (hypervisor/libvirt/libvirt_error.c) proves that the VM can run nowhere, not
+ * even a definition that it rejects: another host may have another version, processor or disk. */
 enum vrms_ocf_exit vrms_vm_exit_for(const char *action, int rc)
 {
 	/* An administrator runs validate-all, and an unknown action is not an error of libvirt. */

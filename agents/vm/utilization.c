@@ -11,7 +11,7 @@
 
 #include "agents/libexec.h"
 #include "common/trace.h"
-#include "hypervisor/vm_cache.h"
+#include "hypervisor/records/vm_cache.h"
 #include "common/file.h"
 #include "common/parse.h"
 

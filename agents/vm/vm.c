@@ -14,7 +14,7 @@
 #include "common/fork_call.h"
 #include "common/host.h"
 #include "common/log.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 
 /* --- Who it is ------------------------------------------------------------------- */
 

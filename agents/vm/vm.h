@@ -10,9 +10,9 @@
 #include <stdint.h>
 
 #include "hypervisor/domain_xml.h"
-#include "hypervisor/hypervisor.h"
-#include "hypervisor/vm_cache.h"
-#include "hypervisor/vm_host.h"
+#include "hypervisor/libvirt/hypervisor.h"
+#include "hypervisor/records/vm_cache.h"
+#include "hypervisor/libvirt/vm_host.h"
 #include "hypervisor/vm_state.h"
 #include "agents/vm/vm_table.h"
 #include "ocf/agent.h"

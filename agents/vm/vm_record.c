@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "hypervisor/vm_cache.h"
+#include "hypervisor/records/vm_cache.h"
 #include "common/file.h"
 #include "common/log.h"
 #include "common/parse.h"

@@ -8,7 +8,7 @@
 #ifndef VRMS_AGENTS_VM_VM_RECORD_H
 #define VRMS_AGENTS_VM_VM_RECORD_H
 
-#include "hypervisor/hypervisor.h"
+#include "hypervisor/libvirt/hypervisor.h"
 
 struct vrms_vm_memory {
 	struct vrms_domain_id id;

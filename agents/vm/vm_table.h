@@ -65,7 +65,7 @@ struct vrms_vm_config {
 	int64_t ready_timeout_ms; /* 0: the default */
 	int64_t hang_timeout_ms;  /* 0: a hung guest is not restarted */
 
-	const char *restoring;        /* see hypervisor/restore_record.h */
+	const char *restoring;        /* see hypervisor/records/restore_record.h */
 	const char *backup, *balance; /* for other programs; see pacemaker/cib_vm_settings.h */
 };
 

@@ -25,7 +25,7 @@
 #include "common/fork.h"
 #include "common/progress.h"
 #include "hypervisor/local_path.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/restore_record.h"
 
 enum { LOOK_MS = 200, SOCKET_POLL_MS = 10 };
 

@@ -7,7 +7,7 @@
 
 #include "backup/command/cli.h"
 #include "cluster/vm_off.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/restore_record.h"
 
 int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_format *ret_record,
 		      bool *ret_lacks_uuid, struct vrms_error *error)

@@ -19,7 +19,7 @@
 #include "backup/vm/vm_state.h"
 #include "cluster/firmware_state.h"
 #include "common/file.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/restore_record.h"
 #include "lvm/domain.h"
 #include "lvm/mapping.h"
 #include "pacemaker/cib_off.h"

@@ -9,7 +9,7 @@
 #include "backup/command/restore_cluster.h"
 #include "common/file.h"
 #include "common/alloc.h"
-#include "hypervisor/overlay.h"
+#include "hypervisor/records/overlay.h"
 
 /* Lists the disks of a definition that were restored, and returns their number.  When the VM is put
  * back as a whole, a disk that the definition has elsewhere is pointed at the restored image. */

@@ -1,7 +1,7 @@
 /* restore_hold.h - keeps the VM from being used until its restore is complete.
  *
- * The hold consists of the record of hypervisor/restore_record.h, in the VM's resource and in its
- * definition in this host's libvirt, whichever of them exist.  Pacemaker does not manage the
+ * The hold consists of the record of hypervisor/records/restore_record.h, in the VM's resource and
+ * in its definition in this host's libvirt, whichever of them exist.  Pacemaker does not manage the
  * resource meanwhile, because other agents and other releases do not know the record.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later

@@ -14,7 +14,7 @@
 #include "common/array.h"
 #include "common/file.h"
 #include "common/units.h"
-#include "hypervisor/overlay.h"
+#include "hypervisor/records/overlay.h"
 #include "lvm/group.h"
 
 enum { THREADS = 4 };

@@ -19,7 +19,7 @@
 #include "common/fork.h"
 #include "common/format.h"
 #include "common/progress.h"
-#include "hypervisor/block_copy.h"
+#include "hypervisor/libvirt/block_copy.h"
 
 enum {
 	POLL_MS = 20,

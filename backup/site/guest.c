@@ -15,8 +15,8 @@
 #include "common/child.h"
 #include "common/progress.h"
 #include "common/xml_read.h"
-#include "hypervisor/block_copy.h"
-#include "hypervisor/block_jobs.h"
+#include "hypervisor/libvirt/block_copy.h"
+#include "hypervisor/libvirt/block_jobs.h"
 
 #define CONVERT_MS (30 * 86400000LL)
 

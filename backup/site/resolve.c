@@ -20,7 +20,7 @@
 #include "common/word_list.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/firmware_files.h"
-#include "hypervisor/libvirt_connect.h"
+#include "hypervisor/libvirt/libvirt_connect.h"
 #include "lvm/group.h"
 
 #define LOCAL_DIRECTORY "/var/lib/libvirt/images"

@@ -14,9 +14,9 @@
 #include "common/fork.h"
 #include "common/word_list.h"
 #include "common/xml_read.h"
-#include "hypervisor/block_copy.h"
-#include "hypervisor/block_jobs.h"
-#include "hypervisor/disk_identity.h"
+#include "hypervisor/libvirt/block_copy.h"
+#include "hypervisor/libvirt/block_jobs.h"
+#include "hypervisor/records/disk_identity.h"
 
 enum { LOOK_MS = 100, RETRY_MS = 1000, RECONNECTS_MAX = 600, DONE = 1 };
 

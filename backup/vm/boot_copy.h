@@ -1,8 +1,8 @@
 /* boot_copy.h - gives a VM that runs from a served point its own images.
  *
- * A block copy (hypervisor/block_copy.h) moves one disk after the other from its overlay into a new
- * file.  A process of its own does that, because each copy needs a pivot, also after the command
- * has ended.
+ * A block copy (hypervisor/libvirt/block_copy.h) moves one disk after the other from its overlay
+ * into a new file.  A process of its own does that, because each copy needs a pivot, also after the
+ * command has ended.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

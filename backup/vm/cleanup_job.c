@@ -8,7 +8,7 @@
 #include "backup/vm/live.h"
 #include "backup/vm/live_base.h"
 #include "common/clock.h"
-#include "hypervisor/block_jobs.h"
+#include "hypervisor/libvirt/block_jobs.h"
 
 enum { TRY_MS = 500, LIMIT_MS = 60000, SETTLE_MS = 2000 };
 

@@ -8,12 +8,12 @@
 #include "common/alloc.h"
 #include "common/word_list.h"
 #include "common/xml.h"
-#include "hypervisor/block_jobs.h"
-#include "hypervisor/disk_identity.h"
+#include "hypervisor/libvirt/block_jobs.h"
+#include "hypervisor/records/disk_identity.h"
 #include "hypervisor/domain_identity.h"
 #include "hypervisor/drift.h"
 #include "hypervisor/inventory.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 
 /* Whether a second VM would write to the same data, or compete for the same hardware, socket or
  * port. */

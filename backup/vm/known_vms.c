@@ -11,9 +11,9 @@
 #include "common/field.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
-#include "hypervisor/libvirt_connect.h"
+#include "hypervisor/libvirt/libvirt_connect.h"
 #include "hypervisor/local_path.h"
-#include "hypervisor/overlay.h"
+#include "hypervisor/records/overlay.h"
 #include "lvm/group.h"
 #include "common/alloc.h"
 

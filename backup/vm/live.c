@@ -17,7 +17,7 @@
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/word_list.h"
-#include "hypervisor/libvirt_connect.h"
+#include "hypervisor/libvirt/libvirt_connect.h"
 #include "hypervisor/libvirt_versions.h"
 
 enum { ANSWER_S = 3 }; /* of a guest's agent that is there */

@@ -10,7 +10,7 @@
 #include "common/alloc.h"
 #include "common/word_list.h"
 #include "common/xml_read.h"
-#include "hypervisor/disk_identity.h"
+#include "hypervisor/records/disk_identity.h"
 
 struct pairing {
 	const struct vrms_point *point;

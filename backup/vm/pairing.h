@@ -1,7 +1,7 @@
 /* pairing.h - finds out which of a VM's present disks are those of a restore point.
  *
- * Disks are paired by their serial numbers and paths (hypervisor/disk_identity.h).  A target such
- * as vdb proves nothing, because a new disk gets that of a removed one.
+ * Disks are paired by their serial numbers and paths (hypervisor/records/disk_identity.h).  A
+ * target such as vdb proves nothing, because a new disk gets that of a removed one.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

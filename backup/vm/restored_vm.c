@@ -10,7 +10,7 @@
 #include "common/remote_hosts.h"
 #include "common/alloc.h"
 #include "hypervisor/firmware_files.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/restore_record.h"
 
 void vrms_restored_vm_done(struct vrms_restored_vm *restored_vm)
 {

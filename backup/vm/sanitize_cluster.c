@@ -8,7 +8,7 @@
 #include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/restore_record.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_edit.h"

@@ -20,9 +20,9 @@
 #include "backup/vm/cleanup_job.h"
 #include "common/clock.h"
 #include "common/file.h"
-#include "hypervisor/backup_job.h"
-#include "hypervisor/block_copy.h"
-#include "hypervisor/block_jobs.h"
+#include "hypervisor/libvirt/backup_job.h"
+#include "hypervisor/libvirt/block_copy.h"
+#include "hypervisor/libvirt/block_jobs.h"
 #include "common/alloc.h"
 
 enum {

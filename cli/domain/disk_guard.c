@@ -5,7 +5,7 @@
 
 #include "cli/domain/hosts.h"
 #include "common/field.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/restore_record.h"
 #include "pacemaker/cib_off.h"
 
 /* Only a sleep that is longer than zero obeys --timeout. */

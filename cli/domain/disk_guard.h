@@ -29,7 +29,8 @@ int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_mana
 /* Returns a writable disk of such a domain that the resource's definition lacks, or NULL. */
 const char *vrms_managed_vm_other_disk(const struct vrms_managed_vm *vm, const json_t *domain);
 
-/* Returns the record of the VM's unfinished restore (hypervisor/restore_record.h), or "". */
+/* Returns the record of the VM's unfinished restore (hypervisor/records/restore_record.h), or "".
+ */
 struct vrms_format vrms_managed_vm_restore_record(struct vrms_task *task,
 						  const struct vrms_managed_vm *vm);
 

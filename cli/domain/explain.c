@@ -7,7 +7,7 @@
 #include "common/printable.h"
 #include "common/word_list.h"
 #include "common/xml.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/restore_record.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_hold.h"

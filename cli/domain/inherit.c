@@ -7,9 +7,9 @@
 #include "cli/domain/pci.h"
 #include "common/alloc.h"
 #include "common/word_list.h"
-#include "hypervisor/disk_identity.h"
+#include "hypervisor/records/disk_identity.h"
 #include "hypervisor/firmware_files.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 
 #define AGENT_CHANNEL "org.qemu.guest_agent.0"
 

@@ -13,9 +13,9 @@
 #include "common/xml_read.h"
 #include "common/alloc.h"
 #include "common/word_list.h"
-#include "hypervisor/disk_identity.h"
+#include "hypervisor/records/disk_identity.h"
 #include "hypervisor/drift.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 
 enum {
 	GROWTH = 4, /* A running VM can grow to so many times its size, within the next limits. */

@@ -61,9 +61,9 @@ void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *targe
 			     const struct vrms_xml_edit_disk *disk);
 void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path);
 
-/* Gives the disk of the recorded move (hypervisor/move_record.h) only its new image, or with
- * `is_back` only its old one.  The record stays, in the phase "end".  A block pull that is to go on
- * from the old image gets the phase "copy" instead. */
+/* Gives the disk of the recorded move (hypervisor/records/move_record.h) only its new image, or
+ * with `is_back` only its old one.  The record stays, in the phase "end".  A block pull that is to
+ * go on from the old image gets the phase "copy" instead. */
 void vrms_xml_edit_end_move(struct vrms_xml_edit *definition, bool is_back);
 
 /* Returns whether the drive is a disk that only this VM writes to. */

@@ -18,7 +18,7 @@
 #include "common/array.h"
 #include "common/word_list.h"
 #include "common/xml_read.h"
-#include "hypervisor/block_jobs.h"
+#include "hypervisor/libvirt/block_jobs.h"
 #include "lvm/domain.h"
 
 VRMS_DEFINE_CLEANUP(virStoragePoolPtr, virStoragePoolFree);

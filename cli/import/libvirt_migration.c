@@ -14,7 +14,7 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "common/port.h"
-#include "hypervisor/libvirt_connect.h"
+#include "hypervisor/libvirt/libvirt_connect.h"
 
 enum {
 	STACK_BYTES = 1 << 20,

@@ -14,7 +14,7 @@
 #include "common/field.h"
 #include "common/format.h"
 #include "common/units.h"
-#include "hypervisor/backup_job.h"
+#include "hypervisor/libvirt/backup_job.h"
 #include "pacemaker/cib_vm_settings.h"
 #include "pacemaker/cibadmin.h"
 #include "pacemaker/controller.h"

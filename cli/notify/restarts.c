@@ -4,7 +4,7 @@
 #include "cli/notify/event.h"
 #include "common/field.h"
 #include "common/format.h"
-#include "hypervisor/boot_log.h"
+#include "hypervisor/records/boot_log.h"
 
 enum {
 	SLACK_MS = 5000, /* between the journal's time of a start and the agent's */

@@ -2,8 +2,8 @@
  *
  * The journals explain most restarts (cli/notify/outages.h), but only if a vrmsd has witnessed the
  * cause.  This module needs no cause.  A boot is a restart if the VM has run before, and no admin
- * has asked for a stop since.  The status has the hosts' logs (hypervisor/boot_log.h) in its member
- * "boots", as {host: [line]}.  The module keeps three members of the ledger:
+ * has asked for a stop since.  The status has the hosts' logs (hypervisor/records/boot_log.h) in
+ * its member "boots", as {host: [line]}.  The module keeps three members of the ledger:
  *
  *   read       {HOST: the last line of its log that has been dealt with}
  *   runs       {RESOURCE: the time since which it has run without an admin's stop, or the negated

@@ -15,7 +15,7 @@
 #include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
-#include "hypervisor/libvirt_rpc.h"
+#include "hypervisor/libvirt/libvirt_rpc.h"
 #include "quorum/fencing/guest_nets.h"
 
 enum { NETWORK_BYTES_MAX = 1 << 20, LIBVIRT_MS = 60000 };

@@ -18,7 +18,7 @@
 #define VRMS_NOTIFY_PATH VRMS_STATEDIR "/notify.json"
 
 /* Answers "host" with an object of these members:
- *   processors, memory_bytes, domains   from libvirt (hypervisor/domain_stats.h)
+ *   processors, memory_bytes, domains   from libvirt (hypervisor/libvirt/domain_stats.h)
  *   hypervisor      the URI of that libvirt
  *   no_libvirt      instead of these, the reason why libvirt could not be asked
  *   load, history   the measured load of the VMs (quorum/watch/load.h)

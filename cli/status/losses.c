@@ -10,7 +10,7 @@
 #include "common/log_reader.h"
 #include "common/field.h"
 #include "common/format.h"
-#include "hypervisor/start_mark.h"
+#include "hypervisor/records/start_mark.h"
 
 enum {
 	OBSERVATIONS_MAX = 200,

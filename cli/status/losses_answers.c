@@ -3,7 +3,7 @@
 #include "cli/status/losses.h"
 
 #include "common/field.h"
-#include "hypervisor/start_mark.h"
+#include "hypervisor/records/start_mark.h"
 
 enum {
 	/* A guest agent that connects later says nothing about the loss. */

@@ -8,7 +8,7 @@
 #include "common/format.h"
 #include "common/parse.h"
 #include "common/units.h"
-#include "hypervisor/start_mark.h"
+#include "hypervisor/records/start_mark.h"
 
 enum {
 	/* A cluster that is set up again reuses ring numbers, so the times must be close too. */

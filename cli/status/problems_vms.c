@@ -7,9 +7,9 @@
 #include "common/file.h"
 #include "common/word_list.h"
 #include "hypervisor/domain_xml.h"
-#include "hypervisor/move_record.h"
-#include "hypervisor/restore_record.h"
-#include "hypervisor/start_mark.h"
+#include "hypervisor/records/move_record.h"
+#include "hypervisor/records/restore_record.h"
+#include "hypervisor/records/start_mark.h"
 #include "pacemaker/cib_definition.h"
 
 enum { VMS_EXPLAINED = 5, LIST_DUE_S = 120 };

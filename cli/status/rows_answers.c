@@ -6,7 +6,7 @@
 #include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/parse.h"
-#include "hypervisor/start_mark.h"
+#include "hypervisor/records/start_mark.h"
 #include "pacemaker/cib_start_order.h"
 
 enum { MONITOR_MS_MAX = 60000 };
@@ -26,7 +26,7 @@ const char *vrms_rows_vm_name(const struct vrms_overview *overview, const char *
 	return json_string_value(json_object_get(overview->domains, id)) ?: id;
 }
 
-/* A word that hypervisor/domain_stats.h does not have gives the unknown state. */
+/* A word that hypervisor/libvirt/domain_stats.h does not have gives the unknown state. */
 static enum vrms_status_vm_state state_of_domain(const json_t *domain)
 {
 	for (enum vrms_status_vm_state state = VRMS_VM_RUNNING; state <= VRMS_VM_STOPPED; state++) {

@@ -24,7 +24,7 @@
 #include "common/printable.h"
 #include "common/word_list.h"
 #include "hypervisor/domain_identity.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 
 enum { NAME_BYTES_MAX = 200 }; /* libvirt makes file names from a VM's name. */
 

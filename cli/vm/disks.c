@@ -15,7 +15,7 @@
 #include "cli/vm/leftovers.h"
 #include "cluster/firmware_state.h"
 #include "common/word_list.h"
-#include "hypervisor/disk_identity.h"
+#include "hypervisor/records/disk_identity.h"
 #include "hypervisor/image_header.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"

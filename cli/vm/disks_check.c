@@ -8,7 +8,7 @@
 #include "common/alloc.h"
 #include "common/array.h"
 #include "common/word_list.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 #include "lvm/group.h"
 
 static bool had_disk(const json_t *old_items, const json_t *disk)

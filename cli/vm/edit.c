@@ -22,7 +22,7 @@
 #include "hypervisor/domain_identity.h"
 #include "common/file.h"
 #include "common/alloc.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 
 void vrms_revision_begin(struct vrms_task *task, struct vrms_revision *revision,
 			 struct vrms_managed_vm *vm)

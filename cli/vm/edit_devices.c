@@ -7,7 +7,7 @@
 #include "cli/vm/machine.h"
 #include "cli/volume/volumes.h"
 #include "common/word_list.h"
-#include "hypervisor/disk_identity.h"
+#include "hypervisor/records/disk_identity.h"
 #include "hypervisor/domain_identity.h"
 
 #define RECORD "unfinished-edit"

@@ -22,7 +22,7 @@
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/hex.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 #include "lvm/domain.h"
 
 enum { STEM_BYTES = 64, CHUNK_BYTES = 1 << 20 };

@@ -8,9 +8,9 @@
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
 #include "common/word_list.h"
-#include "hypervisor/disk_identity.h"
+#include "hypervisor/records/disk_identity.h"
 #include "hypervisor/local_path.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 
 static bool runs_in_cluster(const struct vrms_managed_vm *vm)
 {

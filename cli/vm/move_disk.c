@@ -17,9 +17,9 @@
 #include "cli/volume/volumes.h"
 #include "cluster/firmware_state.h"
 #include "common/word_list.h"
-#include "hypervisor/disk_identity.h"
-#include "hypervisor/move_record.h"
-#include "hypervisor/overlay.h"
+#include "hypervisor/records/disk_identity.h"
+#include "hypervisor/records/move_record.h"
+#include "hypervisor/records/overlay.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
 

@@ -14,7 +14,7 @@
 #include "common/file.h"
 #include "common/word_list.h"
 #include "hypervisor/image_header.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
 

@@ -13,12 +13,12 @@
 #include "common/clock.h"
 #include "common/parse.h"
 #include "common/word_list.h"
-#include "hypervisor/block_copy.h"
-#include "hypervisor/block_jobs.h"
-#include "hypervisor/disk_identity.h"
+#include "hypervisor/libvirt/block_copy.h"
+#include "hypervisor/libvirt/block_jobs.h"
+#include "hypervisor/records/disk_identity.h"
 #include "hypervisor/drift.h"
-#include "hypervisor/libvirt_connect.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/libvirt/libvirt_connect.h"
+#include "hypervisor/records/move_record.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
 #include "pacemaker/cib_definition.h"
@@ -37,7 +37,7 @@ struct step {
 	struct vrms_managed_vm *vm;
 	json_t *progress;
 	virDomainPtr domain;
-	int lock; /* of hypervisor/block_jobs.h */
+	int lock; /* of hypervisor/libvirt/block_jobs.h */
 	struct vrms_xml_edit definition;
 	xmlNode *record;
 	const char *target;

@@ -1,4 +1,5 @@
-/* move_disk_job.h - carries a recorded move of a disk (hypervisor/move_record.h) to its end.
+/* move_disk_job.h - carries a recorded move of a disk (hypervisor/records/move_record.h) to its
+ * end.
  *
  * Each step follows from the definition and the running domain alone, so any host goes on where
  * another one has died.  vrmsd's job "vrms move-disks" takes the steps for a resource, and the

@@ -5,7 +5,7 @@
 #include <sys/param.h>
 
 #include "common/progress.h"
-#include "hypervisor/block_copy.h"
+#include "hypervisor/libvirt/block_copy.h"
 
 enum {
 	SAMPLE_MS = 1000,

@@ -8,7 +8,7 @@
 #include "cli/vm/move_disk_end.h"
 #include "cli/vm/move_disk_job.h"
 #include "common/word_list.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 #include "pacemaker/cib_definition.h"
 
 enum { POLLS_PER_REQUEST = 10, MIGRATION_POLL_MS = 1000 };

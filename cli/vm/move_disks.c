@@ -6,7 +6,7 @@
 #include "cluster/gather.h"
 #include "common/file.h"
 #include "common/host.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 
 enum { RUN_MS = 60000, LIMIT_S = 15 * 60 };
 

@@ -13,7 +13,7 @@
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
 #include "common/word_list.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 
 struct renaming {
 	struct vrms_managed_vm *old, new;

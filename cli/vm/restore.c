@@ -15,7 +15,7 @@
 #include "common/alloc.h"
 #include "common/format.h"
 #include "common/word_list.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/restore_record.h"
 
 static int check_unshared(struct vrms_task *task, const struct vrms_xml_edit *definition,
 			  const json_t *items)

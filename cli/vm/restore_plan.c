@@ -14,7 +14,7 @@
 #include "common/alloc.h"
 #include "common/array.h"
 #include "common/word_list.h"
-#include "hypervisor/disk_identity.h"
+#include "hypervisor/records/disk_identity.h"
 #include "hypervisor/firmware_files.h"
 #include "lvm/group.h"
 

@@ -7,7 +7,7 @@
 #include "common/array.h"
 #include "common/format.h"
 #include "common/word_list.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 #include "pacemaker/cib_vm_settings.h"
 #include "placement/io/cib_write.h"
 #include "cli/vm/disks_lvm.h"

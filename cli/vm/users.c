@@ -7,8 +7,8 @@
 #include "cli/vm/sync.h"
 #include "cluster/vm_users.h"
 #include "common/array.h"
-#include "hypervisor/overlay.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/overlay.h"
+#include "hypervisor/records/restore_record.h"
 #include "lvm/domain.h"
 
 /* A start waits no longer for a host, because the agent checks again. */

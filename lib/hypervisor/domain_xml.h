@@ -19,6 +19,11 @@ enum {
 	VRMS_DOMAIN_XML_BYTES_MAX = 16U << 20U, /* larger files are refused */
 };
 
+struct vrms_domain_id {
+	char name[VRMS_DOMAIN_NAME_BYTES];
+	char uuid[VRMS_UUID_TEXT_BYTES]; /* "": not known */
+};
+
 /* Name space of the mark that the agent gives a domain for its migration. */
 #define VRMS_DOMAIN_MARK_SPACE "urn:vrms:resource"
 

@@ -17,7 +17,7 @@
  *	o   A domain that has always been persistent was first seen with this value.
  *	    These words come last.
  *
- * The module does no I/O.  hypervisor/drift_libvirt.h applies it to a domain of libvirt.
+ * The module does no I/O.  hypervisor/libvirt/drift_libvirt.h applies it to a domain of libvirt.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -8,7 +8,6 @@
 #include "common/text.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
-#include "hypervisor/domain_xml.h"
 #include "hypervisor/inventory.h"
 #include "hypervisor/qemu_process.h"
 

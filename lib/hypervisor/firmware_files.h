@@ -11,7 +11,7 @@
 #define VRMS_HYPERVISOR_FIRMWARE_FILES_H
 
 #include "common/format.h"
-#include "hypervisor/hypervisor.h"
+#include "hypervisor/domain_xml.h"
 
 #define VRMS_NVRAM_FOLDER "/var/lib/libvirt/qemu/nvram"
 #define VRMS_SWTPM_FOLDER "/var/lib/libvirt/swtpm"

@@ -10,7 +10,7 @@
 #include "common/file.h"
 #include "common/remote_hosts.h"
 #include "common/utf8.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 #include "lvm/group.h"
 #include "quorum/daemon/folder_watch.h"
 #include "quorum/daemon/job.h"

@@ -27,7 +27,7 @@
  * runs it when vm-watch has seen a failed start, and then every 15 seconds until it has no work.
  *
  * "vrms move-disks" carries on the moves of this host's disks.  It runs while the agent or a
- * command has announced one (hypervisor/move_record.h).
+ * command has announced one (hypervisor/records/move_record.h).
  *
  * The job that refreshes the fail-over plan is in quorum/daemon/plan_job.h.
  *

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "hypervisor/domain_xml.h"
-#include "hypervisor/vm_cache.h"
+#include "hypervisor/records/vm_cache.h"
 #include "common/file.h"
 #include "common/log.h"
 #include "quorum/api/vm_socket.h"

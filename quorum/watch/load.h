@@ -17,8 +17,8 @@
 
 enum { VRMS_LOAD_SAMPLE_MS = 5000, VRMS_LOAD_SLOT_MS = 300000, VRMS_LOAD_SLOTS = 48 };
 
-/* Adds a sample of the running domains (hypervisor/domain_stats.h), and drops the figures that are
- * too old. */
+/* Adds a sample of the running domains (hypervisor/libvirt/domain_stats.h), and drops the figures
+ * that are too old. */
 void vrms_load_take(json_t *memory, json_t *domains, int64_t now_ms);
 
 /* Returns {name: {used_ms, ran_ms, now}} for the last hour, including the VMs that have left.

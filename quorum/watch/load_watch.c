@@ -5,8 +5,8 @@
 #include "common/file.h"
 #include "common/log.h"
 #include "common/thread.h"
-#include "hypervisor/domain_stats.h"
-#include "hypervisor/libvirt_connect.h"
+#include "hypervisor/libvirt/domain_stats.h"
+#include "hypervisor/libvirt/libvirt_connect.h"
 #include "quorum/watch/load.h"
 
 enum { STACK_BYTES = 1 << 20 };

@@ -9,8 +9,8 @@
 #include "common/file.h"
 #include "common/format.h"
 #include "common/thread.h"
-#include "hypervisor/libvirt_connect.h"
-#include "hypervisor/vm_cache.h"
+#include "hypervisor/libvirt/libvirt_connect.h"
+#include "hypervisor/records/vm_cache.h"
 
 enum { STACK_BYTES = 1 << 20, ROUND_MS = 5000, ANSWER_MS = 1000 };
 enum silence { ANSWERS, OWES_OTHERS, OWES_US };

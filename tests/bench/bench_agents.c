@@ -14,7 +14,7 @@
 
 #include "common/file.h"
 #include "common/parse.h"
-#include "hypervisor/vm_cache.h"
+#include "hypervisor/records/vm_cache.h"
 #include "tests/bench/measure.h"
 
 enum { ROUNDS_MAX = 1000, ROUNDS = 30 };

@@ -5,7 +5,7 @@
 #ifndef VRMS_TESTS_FAKES_HYPERVISOR_H
 #define VRMS_TESTS_FAKES_HYPERVISOR_H
 
-#include "hypervisor/hypervisor.h"
+#include "hypervisor/libvirt/hypervisor.h"
 
 struct fake_world; /* tests/fakes/vm_world.h */
 

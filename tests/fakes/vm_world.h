@@ -34,7 +34,7 @@ struct fake_world {
 	bool destroy_leaves_process;
 	bool libvirt_keeps_the_dead; /* it lists what end_process ended */
 	struct vrms_qemu_storage storage;
-	const char *last_event; /* of hypervisor/boot_log.h */
+	const char *last_event; /* of hypervisor/records/boot_log.h */
 
 	/* Programs: exit codes in order, the last one for all that follow. */
 	int exit_codes[8];

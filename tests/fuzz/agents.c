@@ -14,13 +14,13 @@
 #include "agents/health/node_health_record.h"
 #include "agents/vm/ready.h"
 #include "agents/vm/vm_table.h"
-#include "hypervisor/definition_record.h"
+#include "hypervisor/records/definition_record.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/image_header.h"
 #include "hypervisor/inventory.h"
-#include "hypervisor/libvirt_rpc.h"
+#include "hypervisor/libvirt/libvirt_rpc.h"
 #include "hypervisor/migrate_options.h"
-#include "hypervisor/vm_cache.h"
+#include "hypervisor/records/vm_cache.h"
 
 static const char *look_up(void *pairs, const char *name)
 {

@@ -10,11 +10,11 @@
 #include "cluster/vm_fit.h"
 #include "hypervisor/drift.h"
 #include "hypervisor/firmware_files.h"
-#include "hypervisor/move_record.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/move_record.h"
+#include "hypervisor/records/restore_record.h"
 
 /* The public functions would take a lock in libvirt's directory. */
-#include "hypervisor/block_jobs.c"
+#include "hypervisor/libvirt/block_jobs.c"
 
 /* The parts are the definition, the running domain with its mark, and libvirt's definition. */
 FUZZ(drift)

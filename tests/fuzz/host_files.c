@@ -8,7 +8,7 @@
 #include "agents/vm/vm_record.h"
 #include "backup/disk/chain.h"
 #include "backup/site/recovery.h"
-#include "hypervisor/start_mark.h"
+#include "hypervisor/records/start_mark.h"
 
 /* Their readers are static, or the public functions would act on what they have read. */
 #include "agents/vm/disks/overlay_record.c"

@@ -10,8 +10,8 @@
 #include "cli/import/machine_type.h"
 #include "cluster/firmware_record.h"
 #include "cluster/reply.h"
-#include "hypervisor/boot_log.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/boot_log.h"
+#include "hypervisor/records/restore_record.h"
 #include "lab/chaos/restarts.h"
 
 /* Their readers are static. */

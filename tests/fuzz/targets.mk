@@ -10,18 +10,18 @@ parsers.ini               = lib/common/ini
 parsers.command_line      = lib/common/command_parse lib/common/command_complete
 parsers.fence_options     = ocf/fence_options
 parsers.vm_parameters     = agents/vm/vm_table agents/vm/vm_params agents/vm/ready lib/hypervisor/migrate_options
-parsers.vm_cache          = lib/hypervisor/vm_cache
+parsers.vm_cache          = lib/hypervisor/records/vm_cache
 parsers.drbd              = agents/drbd/drbd_events2 agents/drbd/drbd_json agents/drbd/drbd_proc agents/drbd/drbd_state \
 	agents/drbd/drbd_version agents/drbd/drbd_judge
 parsers.health            = agents/health/node_health_core agents/health/node_health_record
 parsers.inventory         = lib/hypervisor/inventory* lib/hypervisor/domain_xml lib/hypervisor/domain_drive
 parsers.drift             = lib/hypervisor/drift
-parsers.definition        = lib/hypervisor/move_record lib/hypervisor/restore_record cluster/vm_fit_pages \
+parsers.definition        = lib/hypervisor/records/move_record lib/hypervisor/records/restore_record cluster/vm_fit_pages \
 	$(addprefix cli/domain/,hardware pci xml_edit)
-parsers.domain_status     = lib/hypervisor/block_jobs lib/hypervisor/firmware_files
+parsers.domain_status     = lib/hypervisor/libvirt/block_jobs lib/hypervisor/firmware_files
 parsers.image_header      = lib/hypervisor/image_header
-parsers.definition_record = lib/hypervisor/definition_record lib/hypervisor/definition_rule
-parsers.libvirt           = lib/hypervisor/libvirt_rpc
+parsers.definition_record = lib/hypervisor/records/definition_record lib/hypervisor/records/definition_rule
+parsers.libvirt           = lib/hypervisor/libvirt/libvirt_rpc
 parsers.scsi_kernel       = lib/san/kernel lib/san/sense
 parsers.scsi_iscsi        = lib/san/iscsi
 parsers.san_settings      = lib/san/lun_address lib/san/keys lib/san/key_file lib/san/multipath_conf
@@ -75,8 +75,8 @@ parsers.pack              = backup/repository/pack_read backup/repository/pack_w
 parsers.recovery_key      = backup/repository/recovery_key
 parsers.point_name        = backup/repository/point_name backup/repository/lock_holder
 parsers.host_files        = agents/health/node_health_sample agents/vm/disks/overlay_record agents/vm/vm_record backup/disk/chain \
-	backup/site/recovery cli/hosts/member* lib/common/process lib/common/remote_hosts lib/hypervisor/qemu_process lib/hypervisor/start_mark \
-	cli/events lib/hypervisor/overlay_record quorum/fencing/storage_route
+	backup/site/recovery cli/hosts/member* lib/common/process lib/common/remote_hosts lib/hypervisor/qemu_process lib/hypervisor/records/start_mark \
+	cli/events lib/hypervisor/records/overlay_record quorum/fencing/storage_route
 parsers.tool_output       = $(addprefix cli/doctor/probe_,cluster devices ring san system) agents/san/san_cluster \
 	cli/maintenance/host_restart lib/pacemaker/scheduler cli/status/answers lib/pacemaker/controller \
 	agents/drbd/drbd_node quorum/verdict/fence_query
@@ -84,7 +84,7 @@ parsers.arguments         = $(addprefix cli/,doctor/mentions doctor/mute hosts/a
 	vm/resource) agents/power/fence_libvirt backup/remote/remote quorum/fencing/guest_nets simulator/command/command_sweep
 parsers.typed             = cli/domain/builder cli/hosts/fence_try cli/vm/seed lib/common/secret
 parsers.records           = agents/vm/cluster agents/vm/actions/stop_cause cli/import/machine_type cluster/firmware_record cluster/reply \
-	lab/chaos/restarts lib/hypervisor/boot_log lib/hypervisor/restore_record quorum/verdict/reconnect
+	lab/chaos/restarts lib/hypervisor/records/boot_log lib/hypervisor/records/restore_record quorum/verdict/reconnect
 parsers.facts             = $(addprefix cli/doctor/,beat_place check checks_* facts_folder run_checks) cluster/devices \
 	cli/setup/leave_cib cli/setup/plan_undo
 parsers.lines             = agents/vm/disks/devices backup/site/site_save cli/doctor/probe_san cli/setup/report_journal quorum/daemon/pauses \

@@ -20,7 +20,7 @@ circle lib/pacemaker/cib(_[a-z]+)?
 # These files share vrmsd's state, and the result of one core is the next event of another.
 circle quorum/daemon/daemon(_[a-z]+)?
 # These files are one adapter, and a migration opens a second connection.
-circle lib/hypervisor/hypervisor_libvirt(_[a-z]+)?
+circle lib/hypervisor/libvirt/hypervisor_libvirt(_[a-z]+)?
 END
 
 # Prints "FILE SYMBOL TYPE" for the newest object of each source file outside tests/.  Automake puts

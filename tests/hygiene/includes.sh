@@ -16,19 +16,21 @@ san: common
 lvm: common hypervisor
 web:
 hypervisor: common
+hypervisor/records: common hypervisor
+hypervisor/libvirt: common hypervisor hypervisor/records
 pacemaker: common
 agents: common ocf
-agents/vm: common ocf hypervisor pacemaker agents
-agents/vm/disks: common lvm ocf hypervisor pacemaker agents agents/vm
-agents/vm/guest: common ocf hypervisor pacemaker agents agents/vm
-agents/vm/definition: common ocf hypervisor pacemaker agents/vm agents/vm/disks
-agents/vm/migration: common ocf hypervisor pacemaker agents agents/vm agents/vm/disks
-agents/vm/actions: common lvm ocf hypervisor pacemaker agents/vm agents/vm/disks agents/vm/guest agents/vm/definition agents/vm/migration
-agents/vm/main: common ocf hypervisor pacemaker agents agents/vm agents/vm/guest
-agents/power: common ocf hypervisor
+agents/vm: common ocf hypervisor hypervisor/records hypervisor/libvirt pacemaker agents
+agents/vm/disks: common lvm ocf hypervisor hypervisor/records pacemaker agents agents/vm
+agents/vm/guest: common ocf hypervisor hypervisor/records pacemaker agents agents/vm
+agents/vm/definition: common ocf hypervisor hypervisor/records pacemaker agents/vm agents/vm/disks
+agents/vm/migration: common ocf hypervisor hypervisor/records hypervisor/libvirt pacemaker agents agents/vm agents/vm/disks
+agents/vm/actions: common lvm ocf hypervisor hypervisor/records pacemaker agents/vm agents/vm/disks agents/vm/guest agents/vm/definition agents/vm/migration
+agents/vm/main: common ocf hypervisor hypervisor/records hypervisor/libvirt pacemaker agents agents/vm agents/vm/guest
+agents/power: common ocf hypervisor hypervisor/libvirt
 agents/drbd: common ocf agents
 agents/san: common lvm ocf pacemaker san
-agents/health: common ocf hypervisor agents/vm
+agents/health: common ocf hypervisor hypervisor/libvirt agents/vm
 placement/core: common
 placement/io: common pacemaker placement/core
 quorum/core: common
@@ -36,10 +38,10 @@ quorum/beat: common quorum/core
 quorum/corosync: common quorum/core
 quorum/fencing: common pacemaker quorum/core
 quorum/api: common hypervisor quorum/core quorum/fencing
-quorum/daemon: common lvm hypervisor quorum/core quorum/beat quorum/corosync quorum/fencing quorum/api
-quorum/watch: common lvm hypervisor pacemaker quorum/core quorum/fencing quorum/api
+quorum/daemon: common lvm hypervisor hypervisor/records quorum/core quorum/beat quorum/corosync quorum/fencing quorum/api
+quorum/watch: common lvm hypervisor hypervisor/records hypervisor/libvirt pacemaker quorum/core quorum/fencing quorum/api
 quorum/verdict: common ocf hypervisor pacemaker quorum/core quorum/beat quorum/corosync quorum/fencing quorum/api
-cluster: common lvm hypervisor pacemaker agents/vm placement/core quorum/fencing quorum/api quorum/watch
+cluster: common lvm hypervisor hypervisor/records pacemaker agents/vm placement/core quorum/fencing quorum/api quorum/watch
 simulator/scenario: common quorum/core
 simulator/world: common placement/core quorum/core simulator/scenario
 simulator/import: common hypervisor pacemaker placement/core placement/io quorum/api quorum/core quorum/corosync quorum/fencing simulator/scenario simulator/world
@@ -50,10 +52,10 @@ backup/repository: common
 backup/disk: common backup/repository
 backup/policy: common backup/repository
 backup/remote: common backup/repository backup/policy
-backup/vm: lvm cluster common hypervisor pacemaker backup/repository backup/disk backup/policy
+backup/vm: lvm cluster common hypervisor hypervisor/records hypervisor/libvirt pacemaker backup/repository backup/disk backup/policy
 backup/files: common
-backup/site: cluster common lvm hypervisor pacemaker agents/vm backup/repository backup/disk backup/vm
-backup/command: cluster common backup/site lvm hypervisor pacemaker backup/repository backup/disk backup/files backup/policy backup/remote backup/vm
+backup/site: cluster common lvm hypervisor hypervisor/libvirt pacemaker agents/vm backup/repository backup/disk backup/vm
+backup/command: cluster common backup/site lvm hypervisor hypervisor/records hypervisor/libvirt pacemaker backup/repository backup/disk backup/files backup/policy backup/remote backup/vm
 lab/guest: common
 lab/node: common ocf quorum/core lab/guest
 lab/cluster: common lab/guest lab/node

@@ -68,7 +68,7 @@ tests_unit_quorum_test_vm_watch_LDFLAGS = $(tests_unit_quorum_test_vm_rows_LDFLA
 EXTRA_DIST += tests/unit/quorum/pacemaker_world.h tests/unit/quorum/status_file.h
 # Without libvirt: it is in the test.
 tests_unit_quorum_test_vm_watch_SOURCES = tests/unit/quorum/test_vm_watch.c quorum/watch/vm_watch.c \
-	lib/hypervisor/libvirt_connect.c
+	lib/hypervisor/libvirt/libvirt_connect.c
 # The test replaces the clock, the heartbeat thread and the children, and can make a host silent.
 tests_unit_quorum_test_remote_fencing_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_now_ms \
 	-Wl,--wrap=vrms_beater_state,--wrap=vrms_child_job_start,--wrap=connect

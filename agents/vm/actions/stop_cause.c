@@ -9,7 +9,7 @@
 #include "common/log.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
-#include "hypervisor/boot_log.h"
+#include "hypervisor/records/boot_log.h"
 #include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_in_force.h"
 #include "pacemaker/cib_site.h"

@@ -10,8 +10,8 @@
 
 #include "agents/vm/vm.h"
 
-/* Returns an event of hypervisor/boot_log.h, or NULL if the guest has migrated away.  Call it
- * before the shutdown, during which the admin may withdraw the request. */
+/* Returns an event of hypervisor/records/boot_log.h, or NULL if the guest has migrated away.  Call
+ * it before the shutdown, during which the admin may withdraw the request. */
 const char *vrms_vm_stop_cause(const struct vrms_vm *vm, const struct vrms_vm_look *look);
 
 #endif

@@ -21,9 +21,9 @@
 #include "common/log.h"
 #include "common/xml.h"
 #include "common/shut_out_marks.h"
-#include "hypervisor/boot_log.h"
+#include "hypervisor/records/boot_log.h"
 #include "hypervisor/inventory.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/restore_record.h"
 
 enum {
 	LOOK_PERCENT = 40,  /* of the time left: libvirt's share for the first answer */

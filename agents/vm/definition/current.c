@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "hypervisor/definition_record.h"
+#include "hypervisor/records/definition_record.h"
 #include "pacemaker/cib_definition.h"
 
 enum { SYNC_PERCENT = 30 }; /* of the time that the action has left */

@@ -15,8 +15,8 @@
 #include "common/log.h"
 #include "hypervisor/drift.h"
 #include "hypervisor/local_path.h"
-#include "hypervisor/move_record.h"
-#include "hypervisor/overlay.h"
+#include "hypervisor/records/move_record.h"
+#include "hypervisor/records/overlay.h"
 
 enum {
 	AHEAD_S = 24 * 3600,

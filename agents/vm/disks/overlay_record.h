@@ -1,4 +1,4 @@
-/* overlay_record.h - reads and writes the record of hypervisor/overlay_record.h in the CIB.
+/* overlay_record.h - reads and writes the record of hypervisor/records/overlay_record.h in the CIB.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,7 +8,7 @@
 #include <jansson.h>
 
 #include "agents/vm/vm.h"
-#include "hypervisor/overlay_record.h"
+#include "hypervisor/records/overlay_record.h"
 
 /* Returns the record as a new object {target: path}, with the paths still escaped.  It is NULL when
  * the VM has only files, both in its definition and in `live`, which may be NULL.  It is also NULL

@@ -9,7 +9,7 @@
 #include "common/file.h"
 #include "common/format.h"
 #include "common/log.h"
-#include "hypervisor/vm_cache.h"
+#include "hypervisor/records/vm_cache.h"
 
 enum {
 	ANSWER_PERCENT = 30, /* of the time that the monitor has left */

@@ -4,7 +4,8 @@
  * therefore never waits.  It creates the domain paused and returns, and a detached process, the
  * waiter (guest/wait.h), resumes the guest later.  The state is in three places:
  *
- * - The domain's mark (hypervisor/start_mark.h) says that the guest waits or boots, and since when.
+ * - The domain's mark (hypervisor/records/start_mark.h) says that the guest waits or boots, and
+ * since when.
  * - The private node attribute vrms-booting-RESOURCE tells the other hosts that the domain has a
  *   mark.  A private attribute is not written to the CIB and starts no transition
  *   (attrd_updater(8)).  Only the value on the host where the VM runs counts, and each start and

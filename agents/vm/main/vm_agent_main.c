@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "hypervisor/hypervisor_libvirt.h"
+#include "hypervisor/libvirt/hypervisor_libvirt.h"
 #include "agents/vm/utilization.h"
 #include "agents/vm/vm.h"
 #include "agents/vm/exit_status.h"

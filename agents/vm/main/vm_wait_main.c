@@ -14,7 +14,7 @@
 
 #include "agents/vm/guest/wait.h"
 #include "common/log.h"
-#include "hypervisor/hypervisor_libvirt.h"
+#include "hypervisor/libvirt/hypervisor_libvirt.h"
 
 static const char *lookup_parameter(void *context, const char *name)
 {

@@ -8,7 +8,7 @@
 #ifndef VRMS_AGENTS_VM_MIGRATION_CONVERGENCE_H
 #define VRMS_AGENTS_VM_MIGRATION_CONVERGENCE_H
 
-#include "hypervisor/hypervisor.h"
+#include "hypervisor/libvirt/hypervisor.h"
 
 enum {
 	VRMS_DOWNTIME_MS_FIRST = 300, /* QEMU's default, as "virsh migrate-getmaxdowntime" shows */

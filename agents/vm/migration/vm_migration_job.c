@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "common/log.h"
-#include "hypervisor/move_record.h"
+#include "hypervisor/records/move_record.h"
 
 enum {
 	CALL_MS_MAX = 10000,

@@ -10,7 +10,7 @@
 
 #include "agents/vm/utilization_diff.h"
 #include "common/clock.h"
-#include "hypervisor/vm_cache.h"
+#include "hypervisor/records/vm_cache.h"
 #include "tests/unit/unit.h"
 
 static const struct vrms_utilization two_cpus = {

@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 
 #include "common/file.h"
-#include "hypervisor/definition_record.h"
+#include "hypervisor/records/definition_record.h"
 #include "pacemaker/cib_definition.h"
 #include "tests/fakes/vm_world.h"
 #include "tests/unit/unit.h"

@@ -12,7 +12,7 @@
 #include "agents/vm/exit_status.h"
 #include "common/child.h"
 #include "common/file.h"
-#include "hypervisor/libvirt_error.h"
+#include "hypervisor/libvirt/libvirt_error.h"
 #include "tests/unit/unit.h"
 
 static const char *const actions[] = {"start", "monitor", "migrate_to", "migrate_from", "stop"};

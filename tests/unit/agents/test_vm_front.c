@@ -17,7 +17,7 @@
 #include <unistd.h>
 #include <utime.h>
 
-#include "hypervisor/vm_cache.h"
+#include "hypervisor/records/vm_cache.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"

@@ -8,7 +8,7 @@
 
 #include "agents/vm/disks/vm_image.h"
 #include "agents/vm/vm_record.h"
-#include "hypervisor/restore_record.h"
+#include "hypervisor/records/restore_record.h"
 #include "tests/fakes/vm_world.h"
 #include "tests/unit/unit.h"
 

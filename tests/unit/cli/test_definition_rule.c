@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "hypervisor/definition_rule.h"
+#include "hypervisor/records/definition_rule.h"
 #include "tests/unit/unit.h"
 
 enum { HOSTS = 3, COMMANDS = 2 };

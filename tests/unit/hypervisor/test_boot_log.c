@@ -4,7 +4,7 @@
 #include "common/field.h"
 #include "common/file.h"
 #include "common/format.h"
-#include "hypervisor/boot_log.h"
+#include "hypervisor/records/boot_log.h"
 #include "tests/unit/unit.h"
 
 START_TEST(the_newest_lines_outlast_damage_and_rotation)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/libvirt_error.h"
+#include "hypervisor/libvirt/libvirt_error.h"
 
 #include <errno.h>
 #include <libvirt/virterror.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/libvirt_rpc.h"
+#include "hypervisor/libvirt/libvirt_rpc.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/vm_cache.h"
+#include "hypervisor/records/vm_cache.h"
 
 #include <errno.h>
 #include <fcntl.h>

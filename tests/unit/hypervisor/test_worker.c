@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/worker.h"
+#include "hypervisor/libvirt/worker.h"
 
 #include <errno.h>
 #include <semaphore.h>

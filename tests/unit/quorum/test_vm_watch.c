@@ -12,8 +12,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "hypervisor/domain_stats.h"
-#include "hypervisor/start_mark.h"
+#include "hypervisor/libvirt/domain_stats.h"
+#include "hypervisor/records/start_mark.h"
 #include "quorum/api/vm_socket.h"
 #include "tests/unit/quorum/status_file.h"
 #include "tests/unit/unit.h"
