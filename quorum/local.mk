@@ -118,7 +118,7 @@ quorum_libvrms_quorum_watch_a_SOURCES = \
 	quorum/watch/cib_vms.c quorum/watch/cib_vms.h \
 	quorum/watch/dc_watch.c quorum/watch/dc_watch.h \
 	quorum/watch/fence_events.c quorum/watch/fence_events.h \
-	quorum/watch/hold_watch.c quorum/watch/hold_watch.h \
+	quorum/watch/cib_repairs.c quorum/watch/cib_repairs.h \
 	quorum/watch/libvirt_events.c quorum/watch/libvirt_events.h \
 	quorum/watch/load.c quorum/watch/load.h \
 	quorum/watch/qemu_watch.c quorum/watch/qemu_watch.h \

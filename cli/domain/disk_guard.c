@@ -114,7 +114,7 @@ struct vrms_format vrms_managed_vm_restore_record(struct vrms_task *task,
 	return vrms_restore_record_find(vrms_field_text(info, "definition"));
 }
 
-int vrms_managed_vm_check_whole(struct vrms_task *task, const struct vrms_managed_vm *vm)
+int vrms_managed_vm_check_not_restoring(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	return vrms_restore_record_refuse(vm->name, vrms_managed_vm_restore_record(task, vm).text,
 					  task->error);
@@ -138,6 +138,6 @@ int vrms_managed_vm_check_stayed_off(struct vrms_task *task, struct vrms_managed
 				      "%s was started or probed while its disks were copied",
 				      vm->name);
 	}
-	rc = vrms_managed_vm_check_whole(task, vm);
+	rc = vrms_managed_vm_check_not_restoring(task, vm);
 	return rc < 0 ? rc : vrms_managed_vm_check_no_domain(task, vm);
 }

@@ -35,8 +35,8 @@ struct vrms_format vrms_managed_vm_restore_record(struct vrms_task *task,
 						  const struct vrms_managed_vm *vm);
 
 /* Returns -EUCLEAN if there is such a record. */
-VRMS_MUST_CHECK int vrms_managed_vm_check_whole(struct vrms_task *task,
-						const struct vrms_managed_vm *vm);
+VRMS_MUST_CHECK int vrms_managed_vm_check_not_restoring(struct vrms_task *task,
+							const struct vrms_managed_vm *vm);
 
 /* A command that copies the disks of a stopped VM takes this number before the copy.  The check
  * afterwards returns -EBUSY if the VM may have run meanwhile. */

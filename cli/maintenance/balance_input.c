@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <sys/param.h>
 
-#include "cli/domain/move.h"
+#include "cli/domain/migration.h"
 #include "cli/status/balancer_status.h"
 #include "common/alloc.h"
 #include "common/field.h"

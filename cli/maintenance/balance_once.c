@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <time.h>
 
-#include "cli/domain/move.h"
+#include "cli/domain/migration.h"
 #include "cli/maintenance/balance.h"
 #include "cli/maintenance/balance_input.h"
 #include "cli/planning/batch_turn.h"

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <sys/param.h>
 
-#include "cli/domain/move.h"
+#include "cli/domain/migration.h"
 #include "cli/planning/votes.h"
 #include "cluster/roll_record.h"
 #include "common/field.h"

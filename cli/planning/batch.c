@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/planning/batch.h"
 
-#include "cli/domain/move.h"
+#include "cli/domain/migration.h"
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/word_list.h"

@@ -1,8 +1,8 @@
 /* batch.h - checks and follows one batch of planned moves in the running cluster.
  *
  * A move that drain, rebalance or place has planned needs the same care as one that an
- * administrator asks for.  So this module takes the steps of "vrms vm migrate" (cli/domain/move.h)
- * for each running VM of the batch.
+ * administrator asks for.  So this module takes the steps of "vrms vm migrate"
+ * (cli/domain/migration.h) for each running VM of the batch.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -9,7 +9,7 @@
 
 #include "cli/domain/commit.h"
 #include "cli/domain/explain.h"
-#include "cli/domain/move.h"
+#include "cli/domain/migration.h"
 #include "cli/domain/turn.h"
 #include "cli/planning/batch.h"
 #include "cli/planning/batch_turn.h"

@@ -2,7 +2,7 @@
 /* The command "vrms vm migrate". */
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
-#include "cli/domain/move.h"
+#include "cli/domain/migration.h"
 #include "cli/domain/turn.h"
 #include "cli/domain/explain.h"
 #include "cli/vm/leftovers.h"

@@ -244,7 +244,7 @@ int vrms_users_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
 	int rc = vrms_managed_vm_check_disks(task, vm);
 
 	if (rc == 0) {
-		rc = vrms_managed_vm_check_whole(task, vm);
+		rc = vrms_managed_vm_check_not_restoring(task, vm);
 	}
 	if (rc < 0 || vm->id == NULL || vm->host != NULL) {
 		return rc;

@@ -35,7 +35,7 @@
 #define VRMS_CIB_RECORD_XPATH(prefix) "/cib/status/" VRMS_CIB_RECORD "[@id='" prefix "%1$s']"
 
 /* This selects the second record of each probe that has found a resource of our agents running.
- * It would turn a reload into a restart; see quorum/watch/hold_watch.h. */
+ * It would turn a reload into a restart; see quorum/watch/cib_repairs.h. */
 #define VRMS_CIB_PROBE_COPIES                                                                   \
 	"/cib/status/node_state/lrm/*/lrm_resource[@provider='vrms']"                           \
 	"/*[@id=concat(../@id,'_last_failure_0')][@rc-code='0' or @rc-code='8'][@interval='0']" \

@@ -17,7 +17,7 @@
 #include "quorum/fencing/cib_fencing.h"
 #include "quorum/watch/cib_vms.h"
 #include "quorum/watch/dc_watch.h"
-#include "quorum/watch/hold_watch.h"
+#include "quorum/watch/cib_repairs.h"
 #include "quorum/watch/lost_history.h"
 #include "quorum/watch/pacemaker_versions.h"
 #include "quorum/watch/remote_views.h"
@@ -113,7 +113,7 @@ static gboolean on_holds_time(void *context)
 	struct vrms_pacemaker *pacemaker = context;
 
 	pacemaker->is_watching_holds =
-	    vrms_hold_watch_sweep(vrms_pacemaker_cib(pacemaker), pacemaker->node);
+	    vrms_cib_repairs_sweep(vrms_pacemaker_cib(pacemaker), pacemaker->node);
 	return pacemaker->is_watching_holds;
 }
 

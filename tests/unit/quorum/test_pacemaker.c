@@ -16,7 +16,7 @@
 
 #include "common/file.h"
 #include "quorum/watch/cib_events.h"
-#include "quorum/watch/hold_watch.h"
+#include "quorum/watch/cib_repairs.h"
 #include "quorum/api/vm_socket.h"
 #include "tests/unit/quorum/pacemaker_world.h"
 #include "tests/unit/unit.h"
@@ -338,7 +338,7 @@ static bool deletes_probe_copy(const char *provider, int rc, const char *more)
 	xmlNode *root = read_xml(text);
 
 	spawned[0] = '\0';
-	vrms_hold_watch_sweep(root, "node1");
+	vrms_cib_repairs_sweep(root, "node1");
 	xmlFreeDoc(root->doc);
 	return strstr(spawned, "vm-cib-status --delete /cib") != NULL;
 }
@@ -360,7 +360,7 @@ START_TEST(the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster)
 	const struct vrms_pacemaker *started = start(&line);
 
 	hold_briefly(2);
-	ck_assert(!vrms_hold_watch_sweep(vrms_pacemaker_cib(started), "node1"));
+	ck_assert(!vrms_cib_repairs_sweep(vrms_pacemaker_cib(started), "node1"));
 	hold_briefly(1);
 	for (int i = 0; i < 100 && spawned[0] == '\0'; i++) {
 		g_usleep(G_USEC_PER_SEC / 10);
@@ -393,7 +393,7 @@ static const char *sweep_migration(const char *source_history, const char *targe
 	xmlNode *root = read_xml(text);
 
 	spawned[0] = '\0';
-	ck_assert(!vrms_hold_watch_sweep(root, "dc"));
+	ck_assert(!vrms_cib_repairs_sweep(root, "dc"));
 	free_xml(root);
 	return spawned;
 }
@@ -417,7 +417,7 @@ START_TEST(a_probe_that_does_not_begin_is_asked_for_again)
 
 	for (int second = 1; second <= 40; second++) {
 		spawned[0] = '\0';
-		ck_assert(vrms_hold_watch_sweep(root, "dc"));
+		ck_assert(vrms_cib_repairs_sweep(root, "dc"));
 		ck_assert((strstr(spawned, "--refresh web dc") != NULL) ==
 			  (second == 3 || second == 33));
 	}
@@ -443,7 +443,7 @@ static int count_checks(int has_quorum, const char *provider, int status, const 
 	xmlNode *root = read_xml(text);
 	int count = 0;
 
-	for (int second = 1; second <= 60 && vrms_hold_watch_sweep(root, "dc"); second++) {
+	for (int second = 1; second <= 60 && vrms_cib_repairs_sweep(root, "dc"); second++) {
 		count += strstr(spawned, "--refresh-stale web") != NULL;
 		spawned[0] = '\0';
 	}

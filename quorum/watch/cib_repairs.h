@@ -1,4 +1,4 @@
-/* hold_watch.h - lets vm-watch end what keeps Pacemaker from recovering a VM: a stale hold
+/* cib_repairs.h - lets vm-watch end what keeps Pacemaker from recovering a VM: a stale hold
  * (pacemaker/cib_hold.h), a migration whose target it has overlooked, a probe that does not
  * begin, or an action whose result is lost.  It also deletes a record that would make Pacemaker
  * restart a VM without need, and the expired ban of a VM that kept crashing.  For a failed start it
@@ -15,8 +15,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_QUORUM_WATCH_HOLD_WATCH_H
-#define VRMS_QUORUM_WATCH_HOLD_WATCH_H
+#ifndef VRMS_QUORUM_WATCH_CIB_REPAIRS_H
+#define VRMS_QUORUM_WATCH_CIB_REPAIRS_H
 
 #include <libxml/tree.h>
 #include <stdbool.h>
@@ -26,6 +26,6 @@
  *
  * root: the CIB, or NULL.  Returns whether the caller should call again in a second.
  */
-bool vrms_hold_watch_sweep(const xmlNode *root, const char *node);
+bool vrms_cib_repairs_sweep(const xmlNode *root, const char *node);
 
 #endif

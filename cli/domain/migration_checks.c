@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The part of move.h that checks a VM and its hosts before the VM is moved. */
+/* The part of migration.h that checks a VM and its hosts before the VM is moved. */
 #include "cli/domain/hosts.h"
-#include "cli/domain/move.h"
+#include "cli/domain/migration.h"
 #include "cli/domain/requests.h"
 #include "cli/domain/turn.h"
 #include "common/word_list.h"

@@ -1,5 +1,5 @@
-/* move.h - the steps that every command shares when it moves a running VM: the checks before the
- * move, and following its live migration to the end.
+/* migration.h - the steps that every command shares when it moves a running VM: the checks before
+ * the move, and following its live migration to the end.
  *
  * To Pacemaker a migrate_to that fails, refused or aborted, is a reason to stop the VM on both
  * hosts and start it anew (unpack_migrate_to_failure() in lib/pengine/unpack.c).
@@ -9,8 +9,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_DOMAIN_MOVE_H
-#define VRMS_CLI_DOMAIN_MOVE_H
+#ifndef VRMS_CLI_DOMAIN_MIGRATION_H
+#define VRMS_CLI_DOMAIN_MIGRATION_H
 
 #include "cli/domain/lookup.h"
 

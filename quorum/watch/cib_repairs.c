@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "quorum/watch/hold_watch.h"
+#include "quorum/watch/cib_repairs.h"
 
 #include <fnmatch.h>
 #include <unistd.h>
@@ -195,7 +195,7 @@ static void mark_needs(const struct vrms_cib *cib)
 	}
 }
 
-bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
+bool vrms_cib_repairs_sweep(const xmlNode *root, const char *node)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	bool has_holds = false;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/domain/move.h"
+#include "cli/domain/migration.h"
 
 #include <unistd.h>
 
