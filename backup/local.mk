@@ -205,7 +205,6 @@ vrms_backup_SOURCES = \
 	backup/command/restore_write.c backup/command/restore_write.h \
 	backup/command/run.c backup/command/run.h \
 	backup/command/schedule_vms.c backup/command/schedule_vms.h \
-	backup/command/signals.c backup/command/signals.h \
 	backup/command/main.c
 vrms_backup_LDADD  = $(BACKUP_SITE_LIBS) $(BACKUP_FILES_LIBS) $(LVM_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
 

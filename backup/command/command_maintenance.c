@@ -12,7 +12,6 @@
 #include "backup/command/cli.h"
 #include "backup/command/command_policy.h"
 #include "backup/command/command_remote.h"
-#include "backup/command/signals.h"
 #include "backup/disk/plan.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/repository/session.h"
@@ -27,6 +26,7 @@
 #include "common/progress.h"
 #include "common/units.h"
 #include "common/alloc.h"
+#include "common/interrupt.h"
 
 enum { THREADS = 2 };
 
@@ -91,7 +91,7 @@ int vrms_care_verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_
 		rc = vrms_lock_raise(open.lock, error);
 	}
 	if (rc == 0 && is_recording) {
-		vrms_signals_forbid_exit();
+		vrms_interrupt_defer();
 		rc = vrms_verify_record(open.repository, &result, &oldest_s, error);
 		rc = rc < 0 ? rc : vrms_status_note_read(open.repository, oldest_s, error);
 	}

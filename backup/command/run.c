@@ -4,9 +4,12 @@
 #include <sys/stat.h>
 
 #include "backup/command/command_policy.h"
-#include "backup/command/signals.h"
+#include "backup/repository/lock.h"
 #include "common/divert.h"
+#include "common/interrupt.h"
 #include "common/progress.h"
+
+enum { GRACE_MS = 250 };
 
 int vrms_run_completed(vrms_run_fn *command, const struct vrms_cli *cli, struct vrms_error *error)
 {
@@ -28,15 +31,30 @@ static bool has_nothing_to_undo(vrms_run_fn *command)
 	       command == vrms_command_verify;
 }
 
+/* A repository that hangs keeps the lock, as it does after SIGKILL. */
+static void say_stopped(int json_fd)
+{
+	if (json_fd >= 0) {
+		dprintf(json_fd, "{\"error\": \"stopped\"}\n");
+	}
+	vrms_lock_abandon();
+	vrms_progress_clear();
+	fflush(stdout);
+	VRMS_CLI_SAY("stopped\n");
+}
+
 int vrms_run_plain(vrms_run_fn *command, const struct vrms_call *call, struct vrms_error *error)
 {
 	struct vrms_cli *cli = call->settings;
 
 	cli->arguments = call->argv;
 	cli->argument_count = call->argc;
-	cli->stop = vrms_signals_catch();
+	cli->stop = vrms_interrupt_flag();
+	vrms_interrupt_catch(false);
 	if (has_nothing_to_undo(command)) {
-		vrms_signals_allow_exit(cli->nagios ? 3 /* unknown */ : 1);
+		vrms_interrupt_at_once(
+		    (struct vrms_interrupt_end){cli->nagios ? 3 /* unknown */ : 1, GRACE_MS,
+						say_stopped});
 	}
 	umask(022); /* every mode here is meant: files are private, and folders let QEMU through */
 	vrms_progress_begin(call->command->name);

@@ -5,6 +5,6 @@ vrms_SOURCES += \
 	cli/base/journal_text.c cli/base/journal_text.h \
 	cli/base/script.c cli/base/script.h \
 	cli/base/options.h \
-	cli/base/interrupt.c cli/base/interrupt.h \
+	cli/base/task_signals.c \
 	cli/base/task.c cli/base/task.h \
 	cli/base/text_page.c cli/base/text_page.h

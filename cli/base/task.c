@@ -5,7 +5,6 @@
 #include <ctype.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -24,33 +23,6 @@
 #include "pacemaker/cib_change.h"
 
 enum { CALL_MS = 120000 };
-
-static volatile sig_atomic_t is_interrupted, exits_on_signal;
-
-void vrms_task_exit_on_signal(bool may_end)
-{
-	exits_on_signal = may_end;
-	vrms_interrupt_defer();
-}
-
-static void note_signal(int number)
-{
-	if (exits_on_signal) {
-		vrms_json_output_die(number);
-	}
-	is_interrupted = true;
-}
-
-/* The handler is installed without SA_RESTART, so that a signal also ends a prompt at the terminal.
- */
-static void catch_signals(void)
-{
-	const struct sigaction action = {.sa_handler = note_signal};
-
-	vrms_interrupt_defer();
-	vrms_interrupt_catch(&action);
-	sigaction(SIGPIPE, &action, NULL);
-}
 
 /* ---- texts */
 
@@ -152,11 +124,6 @@ const char *vrms_task_date(struct vrms_task *task, int64_t ms)
 	return vrms_task_text(task, "%s", vrms_utc_date_in((ms + 999) / 1000).text);
 }
 
-int64_t vrms_task_elapsed_ms(const struct vrms_task *task)
-{
-	return vrms_now_ms() - task->began_ms;
-}
-
 /* ---- output and questions */
 
 static void clear_progress(struct vrms_task *task)
@@ -238,7 +205,7 @@ const char *vrms_task_prompt(struct vrms_task *task, const char *question)
 
 	clear_progress(task);
 	fprintf(stderr, "%s ", vrms_printable(question).text);
-	bool has_line = !is_interrupted && fgets(line, sizeof(line), stdin) != NULL;
+	bool has_line = !*vrms_interrupt_flag() && fgets(line, sizeof(line), stdin) != NULL;
 
 	fputs(has_line && isatty(STDIN_FILENO) ? "" : "\n", stderr);
 	/* The time that the administrator takes to answer does not count towards --timeout. */
@@ -286,72 +253,6 @@ bool vrms_task_is_interactive(const struct vrms_task *task)
 bool vrms_task_offer(const struct vrms_task *task, const char *question)
 {
 	return vrms_task_is_interactive(task) && vrms_confirm(question, false, NULL) == 0;
-}
-
-/* ---- sleeping */
-
-void vrms_task_hold_signals(void)
-{
-	vrms_interrupt_block();
-	vrms_interrupt_defer();
-}
-
-static sigset_t held_signals(void)
-{
-	sigset_t held = vrms_interrupt_signals(), blocked;
-
-	/* The mask may also be inherited from a command that has started this one. */
-	sigprocmask(SIG_BLOCK, NULL, &blocked);
-	sigandset(&held, &held, &blocked);
-	return held;
-}
-
-int vrms_task_pause(int64_t ms, struct vrms_error *error)
-{
-	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-	const sigset_t held = held_signals();
-
-	if (sigtimedwait(&held, NULL, &time) > 0) {
-		is_interrupted = true;
-		return vrms_error_set(error, -EINTR, "interrupted");
-	}
-	return 0;
-}
-
-int vrms_task_sleep(struct vrms_task *task, int64_t ms)
-{
-	int64_t limit_ms = task->options.timeout_ms;
-
-	(void)!vrms_task_pause(is_interrupted && !task->is_undoing ? 0 : ms, NULL);
-	if (task->is_undoing) {
-		return 0;
-	}
-	if (is_interrupted) {
-		return vrms_error_set(task->error, -EINTR, "interrupted");
-	}
-	if (ms > 0 && limit_ms > 0 && vrms_task_elapsed_ms(task) > limit_ms) {
-		return vrms_error_set(task->error, VRMS_TASK_NOT_SO, "not done within %g s",
-				      (double)limit_ms / 1000);
-	}
-	return 0;
-}
-
-int vrms_task_pause_for_change(const struct vrms_cib_follower *follower, int64_t ms,
-			       struct vrms_error *error)
-{
-	const sigset_t held = held_signals();
-	int signal_fd VRMS_CLEANUP(vrms_closep) = signalfd(-1, &held, SFD_CLOEXEC);
-
-	vrms_cib_follower_wait(follower, ms, signal_fd);
-	return vrms_task_pause(0, error);
-}
-
-int vrms_task_await_change(struct vrms_task *task, int64_t ms)
-{
-	if (!is_interrupted || task->is_undoing) {
-		(void)!vrms_task_pause_for_change(&task->follower, ms, NULL);
-	}
-	return vrms_task_sleep(task, 1);
 }
 
 /* ---- programs */
@@ -562,7 +463,7 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
 
 	init_for_call(&task, call, error);
-	catch_signals();
+	vrms_interrupt_catch(true);
 	int rc = check_and_work(&task, work);
 
 	vrms_interrupt_defer();

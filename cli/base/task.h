@@ -18,12 +18,12 @@
 #include <stdio.h>
 
 #include "cli/base/command.h"
-#include "cli/base/interrupt.h"
 #include "cli/base/options.h"
 #include "cluster/reply.h"
 #include "common/child.h"
 #include "common/columns.h"
 #include "common/field.h"
+#include "common/interrupt.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_follow.h"
 
@@ -169,8 +169,9 @@ bool vrms_task_offer(const struct vrms_task *task, const char *question);
 /* Shows the question and returns one line from standard input, or "" if there is none. */
 const char *vrms_task_prompt(struct vrms_task *task, const char *question);
 
-/* Lets a signal end the process at once.  This is allowed only while nothing needs to be undone. */
-void vrms_task_exit_on_signal(bool may_end);
+/* Until vrms_interrupt_defer(), a signal ends the process at once (common/interrupt.h), with the
+ * message, the exit status and the JSON of any interrupted command. */
+void vrms_task_end_at_once(const struct vrms_task *task);
 
 /* Blocks SIGINT, SIGTERM and SIGHUP for the rest of the process, so that only a pause or a sleep
  * receives them. */

@@ -19,6 +19,7 @@
 #include "quorum/api/gather.h"
 #include "common/alloc.h"
 #include "common/host.h"
+#include "common/interrupt.h"
 
 #define POLICIES VRMS_CONFDIR "/backup.conf"
 
@@ -246,9 +247,9 @@ int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, 
 		return 0;
 	}
 	vrms_task_progress(task, "%s is making a restore point; Ctrl-C does not stop that", host);
-	vrms_task_exit_on_signal(task->undo_count == 0);
+	vrms_interrupt_set_fatal(task->undo_count == 0);
 	rc = vrms_hosts_ask(task, vm, host, json_incref(request), &answer);
-	vrms_task_exit_on_signal(false);
+	vrms_interrupt_set_fatal(false);
 	*ret_point = json_object_get(answer, "point");
 	return rc;
 }

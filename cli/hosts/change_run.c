@@ -67,7 +67,7 @@ int vrms_change_run(struct vrms_task *task, vrms_change_step *plan)
 {
 	struct vrms_change change = {.task = task};
 
-	vrms_interrupt_at_once(task->call);
+	vrms_task_end_at_once(task);
 	int rc = plan(&change);
 
 	vrms_interrupt_defer();

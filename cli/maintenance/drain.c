@@ -440,7 +440,7 @@ static int run(struct vrms_task *task, const struct job *job)
 		struct vrms_relocation steer = relocation_of(job, options);
 
 		steer.decide = ahead.by_itself ? NULL : steer.decide;
-		vrms_interrupt_at_once(task->call);
+		vrms_task_end_at_once(task);
 		rc = vrms_relocate_run(&steer, task->error);
 	}
 	if (rc == 0 && job->decide == rebalance && json_object_size(options->denied) > 0) {

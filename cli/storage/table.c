@@ -214,7 +214,7 @@ static int check_and_work(struct vrms_task *task)
 	/* The other commands change something before they take the storage's lock, or without it.
 	 */
 	if (vrms_text_has_word("list show delete extend", " ", task->call->command->name)) {
-		vrms_interrupt_at_once(task->call);
+		vrms_task_end_at_once(task);
 	}
 	int rc = vrms_vg_is_any() ? 0 : vrms_writer_hosts(task, &hosts);
 

@@ -408,10 +408,10 @@ int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_xml_edit *definit
 		}
 	}
 	bool reads_files = vrms_managed_vm_is(original, "stopped") && !task->options.dry_run;
-	const sigset_t signals = vrms_interrupt_block();
+	bool is_blocked = vrms_interrupt_block();
 	int rc = reads_files ? vrms_firmware_fetch_to_read(definition->text, task->error) : 0;
 
-	vrms_interrupt_unblock(&signals);
+	vrms_interrupt_unblock(&is_blocked);
 	if (rc == 0) {
 		rc = plan_copies(task, definition, original, stem, requested, plan);
 	}

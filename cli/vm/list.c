@@ -10,6 +10,7 @@
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
+#include "common/interrupt.h"
 #include "common/units.h"
 
 enum { BACKUPS_MS = 2000, NAMES_SHOWN = 2 };
@@ -90,7 +91,7 @@ static int read_overview(struct vrms_task *task, struct vrms_overview *overview,
 	if (vrms_vm_options(task)->connect != NULL) {
 		setenv("LIBVIRT_DEFAULT_URI", vrms_vm_options(task)->connect, true);
 	}
-	vrms_task_exit_on_signal(true);
+	vrms_interrupt_set_fatal(true);
 	struct vrms_background *query = vrms_background_start(read_backups, repository);
 	int rc = vrms_overview_read(overview, NULL, task->error);
 

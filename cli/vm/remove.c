@@ -136,10 +136,10 @@ static int plan(struct vrms_task *task, struct vrms_managed_vm *vm,
 		return rc;
 	}
 	/* Only variables that are on this host can be checked for other users and deleted. */
-	const sigset_t signals = vrms_interrupt_block();
+	bool is_blocked = vrms_interrupt_block();
 
 	rc = task->options.dry_run ? 0 : vrms_firmware_fetch_to_read(definition->text, task->error);
-	vrms_interrupt_unblock(&signals);
+	vrms_interrupt_unblock(&is_blocked);
 	if (rc < 0) {
 		return rc;
 	}

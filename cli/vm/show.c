@@ -13,6 +13,7 @@
 #include "cli/vm/disks_lvm.h"
 #include "cli/vm/from_running.h"
 #include "cli/vm/start_order.h"
+#include "common/interrupt.h"
 
 enum { EVENTS_SHOWN = 5, BACKUPS_MS = 10000 };
 
@@ -252,7 +253,7 @@ int vrms_work_show(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_exit_on_signal(true);
+	vrms_interrupt_set_fatal(true);
 	for (size_t i = 0; i < VRMS_COUNT_OF(headings); i++) {
 		json_object_set_new(task->report, headings[i], json_array());
 	}
@@ -299,7 +300,7 @@ int vrms_work_log(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_exit_on_signal(true);
+	vrms_interrupt_set_fatal(true);
 	const struct vrms_replies replies = vrms_hosts_ask_all(task, vm, VRMS_REQUEST("events"));
 
 	VRMS_EACH_REPLY (reply, &replies) {

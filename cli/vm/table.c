@@ -223,7 +223,7 @@ static int take_turn(struct vrms_task *task)
 static int work(struct vrms_task *task)
 {
 	task->vm_options = task->settings;
-	vrms_interrupt_at_once(task->call);
+	vrms_task_end_at_once(task);
 	int rc = take_turn(task);
 
 	return rc < 0 ? rc : task->call->command->work(task);

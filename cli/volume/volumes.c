@@ -71,14 +71,14 @@ static int ask_bytes(struct vrms_task *task, const char *const *argv, const char
 int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path, const char *format,
 			    uint64_t *ret_bytes)
 {
-	sigset_t signals VRMS_CLEANUP(vrms_interrupt_unblock) = vrms_interrupt_block();
+	bool is_blocked VRMS_CLEANUP(vrms_interrupt_unblock) = vrms_interrupt_block();
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	const char *const *argv =
 	    VRMS_ARGV("qemu-img", "info", "-U", "--output=json", "-f", format, "--", path);
 	int rc = vrms_device_forget(path) ? 0 : vrms_lv_use_image(&use, path, "raw", task->error);
 
 	if (use.paths == NULL) {
-		vrms_interrupt_unblock(&signals);
+		vrms_interrupt_unblock(&is_blocked);
 	}
 	return rc < 0 ? rc : ask_bytes(task, argv, path, "virtual-size", ret_bytes);
 }
@@ -86,14 +86,14 @@ int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path, const char
 int vrms_volumes_copy_bytes(struct vrms_task *task, const char *path, const char *format,
 			    uint64_t *ret_bytes)
 {
-	sigset_t signals VRMS_CLEANUP(vrms_interrupt_unblock) = vrms_interrupt_block();
+	bool is_blocked VRMS_CLEANUP(vrms_interrupt_unblock) = vrms_interrupt_block();
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	const char *const *argv = VRMS_ARGV("qemu-img", "measure", "-U", "--output=json", "-O",
 					    "qcow2", "-f", format, "--", path);
 	int rc = vrms_lv_use_image(&use, path, format, task->error);
 
 	if (use.paths == NULL) {
-		vrms_interrupt_unblock(&signals);
+		vrms_interrupt_unblock(&is_blocked);
 	}
 	return rc < 0 ? rc : ask_bytes(task, argv, path, "required", ret_bytes);
 }

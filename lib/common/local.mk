@@ -44,6 +44,7 @@ lib_common_libvrms_system_a_SOURCES = \
 	lib/common/fork.c lib/common/fork.h \
 	lib/common/format.c lib/common/format.h \
 	lib/common/host.c lib/common/host.h \
+	lib/common/interrupt.c lib/common/interrupt.h \
 	lib/common/json_output.c lib/common/json_output.h \
 	lib/common/local_time.c lib/common/local_time.h \
 	lib/common/log.c lib/common/log.h lib/common/log_lasting.h \

@@ -20,8 +20,8 @@ vrms_simulation_actions\(;vrms_simulation_actions(a);cli cluster backup;;judge a
 \{(\.name = )?"(yes|json|dry-run|timeout)",( [A-Z_]+\(|$);{.name = "yes",;cli;cli/base/options.h;take the row from cli/base/options.h
 \.settings_bytes =;.settings_bytes = 1,;cli;cli/base/options.h;use VRMS_OPTIONS(), which checks where the common options lie
 vrms_confirm\(|fgets\(.*stdin;vrms_confirm(a);cli cluster;cli/base/task.c;ask through cli/base/task.h
-sigtimedwait\(|sigprocmask\(|sig_atomic_t;sigtimedwait(a);cli cluster;cli/base/task.c cli/base/interrupt.c;sleep with vrms_task_sleep() or vrms_task_pause()
-sigaction\(;sigaction(a);cli cluster;cli/base/task.c cli/base/interrupt.c cli/status/terminal.c;let the task catch signals
+sigtimedwait\(|sigprocmask\(|sig_atomic_t;sigtimedwait(a);cli cluster;cli/base/task_signals.c;sleep with vrms_task_sleep() or vrms_task_pause()
+sigaction\(;sigaction(a);cli cluster;cli/status/terminal.c;use common/interrupt.h
 END
 
 # Prints the lines of a tree that break the current row, and fails if there are any.
