@@ -4,8 +4,8 @@
 #include <errno.h>
 
 #include "cli/domain/hosts.h"
+#include "cli/domain/unfinished.h"
 #include "common/field.h"
-#include "hypervisor/records/restore_record.h"
 #include "pacemaker/cib_off.h"
 
 /* Only a sleep that is longer than zero obeys --timeout. */
@@ -95,31 +95,6 @@ int vrms_managed_vm_check_disks(struct vrms_task *task, struct vrms_managed_vm *
 	return vrms_managed_vm_check_host(task, vm);
 }
 
-struct vrms_format vrms_managed_vm_restore_record(struct vrms_task *task,
-						  const struct vrms_managed_vm *vm)
-{
-	json_t *info = NULL;
-
-	if (vm->id != NULL) {
-		return vrms_format("%s",
-				   vrms_cib_param(task->cib, vrms_managed_vm_resource(task, vm),
-						  VRMS_CIB_NONE, VRMS_RESTORE_PARAM)
-				       ?: "");
-	}
-	/* The command itself reports a libvirt that does not answer. */
-	if (vrms_managed_vm_is(vm, "stopped") &&
-	    vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info) < 0) {
-		vrms_error_clear(task->error);
-	}
-	return vrms_restore_record_find(vrms_field_text(info, "definition"));
-}
-
-int vrms_managed_vm_check_not_restoring(struct vrms_task *task, const struct vrms_managed_vm *vm)
-{
-	return vrms_restore_record_refuse(vm->name, vrms_managed_vm_restore_record(task, vm).text,
-					  task->error);
-}
-
 uint64_t vrms_managed_vm_sum_calls(const struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	return vrms_cib_sum_calls(task->cib, vrms_managed_vm_resource(task, vm));
@@ -138,6 +113,6 @@ int vrms_managed_vm_check_stayed_off(struct vrms_task *task, struct vrms_managed
 				      "%s was started or probed while its disks were copied",
 				      vm->name);
 	}
-	rc = vrms_managed_vm_check_not_restoring(task, vm);
+	rc = vrms_unfinished_refuse(task, vm, NULL);
 	return rc < 0 ? rc : vrms_managed_vm_check_no_domain(task, vm);
 }

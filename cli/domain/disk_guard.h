@@ -29,15 +29,6 @@ int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_mana
 /* Returns a writable disk of such a domain that the resource's definition lacks, or NULL. */
 const char *vrms_managed_vm_other_disk(const struct vrms_managed_vm *vm, const json_t *domain);
 
-/* Returns the record of the VM's unfinished restore (hypervisor/records/restore_record.h), or "".
- */
-struct vrms_format vrms_managed_vm_restore_record(struct vrms_task *task,
-						  const struct vrms_managed_vm *vm);
-
-/* Returns -EUCLEAN if there is such a record. */
-VRMS_MUST_CHECK int vrms_managed_vm_check_not_restoring(struct vrms_task *task,
-							const struct vrms_managed_vm *vm);
-
 /* A command that copies the disks of a stopped VM takes this number before the copy.  The check
  * afterwards returns -EBUSY if the VM may have run meanwhile. */
 uint64_t vrms_managed_vm_sum_calls(const struct vrms_task *task, const struct vrms_managed_vm *vm);

@@ -9,6 +9,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/domain/pci.h"
 #include "cli/domain/turn.h"
+#include "cli/domain/unfinished.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
@@ -24,7 +25,6 @@
 #include "common/printable.h"
 #include "common/word_list.h"
 #include "hypervisor/domain_identity.h"
-#include "hypervisor/records/move_record.h"
 
 enum { NAME_BYTES_MAX = 200 }; /* libvirt makes file names from a VM's name. */
 
@@ -533,7 +533,7 @@ int vrms_work_clone(struct vrms_task *task)
 	new_vm.original_calls = vrms_managed_vm_sum_calls(task, new_vm.original);
 	rc = vrms_vm_sync_read(task, new_vm.original, &new_vm.definition);
 	if (rc == 0) {
-		rc = vrms_move_record_refuse(new_vm.definition.root, task->error);
+		rc = vrms_unfinished_refuse(task, new_vm.original, &new_vm.definition);
 	}
 	if (rc < 0) {
 		return rc;

@@ -10,6 +10,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/domain/pci.h"
 #include "cli/domain/turn.h"
+#include "cli/domain/unfinished.h"
 #include "cli/vm/edit_devices.h"
 #include "cli/vm/fit.h"
 #include "cli/vm/from_running.h"
@@ -347,7 +348,7 @@ static int check_move(struct vrms_task *task, const struct vrms_revision *revisi
 			   revision->is_written;
 	}
 	if (!is_kept || vrms_field_has(revision->growth, target)) {
-		return vrms_move_record_refuse(revision->old.root, task->error);
+		return vrms_unfinished_refuse(task, revision->vm, &revision->old);
 	}
 	return 0;
 }

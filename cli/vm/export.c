@@ -14,6 +14,7 @@
 #include "cli/domain/disk_guard.h"
 #include "cli/domain/hardware.h"
 #include "cli/domain/ovf_write.h"
+#include "cli/domain/unfinished.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/disks.h"
 #include "cli/vm/sync.h"
@@ -22,7 +23,6 @@
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/hex.h"
-#include "hypervisor/records/move_record.h"
 #include "lvm/domain.h"
 
 enum { STEM_BYTES = 64, CHUNK_BYTES = 1 << 20 };
@@ -109,7 +109,7 @@ static int plan(struct export_job *job)
 	int rc = vrms_vm_sync_read(task, job->vm, &job->definition);
 
 	if (rc == 0) {
-		rc = vrms_move_record_refuse(job->definition.root, task->error);
+		rc = vrms_unfinished_refuse(task, job->vm, &job->definition);
 	}
 	if (rc < 0) {
 		return rc;

@@ -50,6 +50,7 @@ vrms_SOURCES += \
 	cli/vm/move_disk_progress.c cli/vm/move_disk_progress.h \
 	cli/vm/move_disk_watch.c cli/vm/move_disk_watch.h \
 	cli/vm/stray.c cli/vm/stray.h \
+	cli/domain/unfinished.c cli/domain/unfinished.h \
 	cli/domain/migration.c cli/domain/migration.h cli/domain/migration_checks.c \
 	cli/vm/power.c \
 	cli/vm/shutdown.c cli/vm/shutdown.h \

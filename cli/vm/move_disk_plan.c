@@ -7,6 +7,7 @@
 
 #include "cli/domain/hardware.h"
 #include "cli/domain/hosts.h"
+#include "cli/domain/unfinished.h"
 #include "cli/vm/disks.h"
 #include "cli/vm/fit.h"
 #include "cli/vm/sync.h"
@@ -388,7 +389,7 @@ int vrms_move_plan_renew(struct vrms_task *task, struct vrms_managed_vm *vm,
 	    vrms_field_is(disk, "state", vm->state)) {
 		return 0;
 	}
-	if (vrms_move_record_refuse(definition->root, task->error) < 0 ||
+	if (vrms_unfinished_refuse(task, vm, definition) < 0 ||
 	    vrms_move_plan_check_vm(task, vm) < 0 ||
 	    choose_disks(task, vm, definition, &places, disks) < 0) {
 		return -EBUSY;
@@ -457,7 +458,7 @@ static int plan_vm(struct vrms_task *task, struct vrms_managed_vm *vm,
 	if (record != NULL &&
 	    (vrms_xml_has(record, "phase", "back") || vrms_xml_has(record, "phase", "cancel") ||
 	     find_in(task, vrms_xml_get(record, "to"), plan->to) == NULL)) {
-		return vrms_move_record_refuse(definition.root, task->error);
+		return vrms_unfinished_refuse(task, vm, &definition);
 	}
 	if (rc == 0) {
 		rc = choose_disks(task, vm, &definition, plan, disks);

@@ -6,6 +6,7 @@
 #include "cli/domain/backups.h"
 #include "cli/domain/disk_guard.h"
 #include "cli/domain/hosts.h"
+#include "cli/domain/unfinished.h"
 #include "cli/vm/add.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/config_file.h"
@@ -68,7 +69,7 @@ static int write_name(struct vrms_task *task, struct renaming *renaming)
 
 	vrms_xml_edit_done(definition);
 	if (vrms_vm_sync_read(task, renaming->old, definition) < 0 ||
-	    vrms_move_record_refuse(definition->root, task->error) < 0 ||
+	    vrms_unfinished_refuse(task, renaming->old, definition) < 0 ||
 	    vrms_users_list_items(task, definition->text, &items) < 0) {
 		return -EIO;
 	}

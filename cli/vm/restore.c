@@ -5,6 +5,7 @@
 #include "backup/repository/point_name.h"
 #include "cli/domain/backups.h"
 #include "cli/domain/disk_guard.h"
+#include "cli/domain/unfinished.h"
 #include "cli/vm/add.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/disks.h"
@@ -88,7 +89,7 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm,
 	json_t *targets = plan->targets;
 	const char *before = vrms_snapshot_name_by_time(task, VRMS_POINT_BEFORE_RESTORE);
 	bool was_up = !vrms_managed_vm_is(vm, "stopped");
-	const struct vrms_format record = vrms_managed_vm_restore_record(task, vm);
+	const struct vrms_format record = vrms_unfinished_find(task, vm, NULL).restore;
 	bool is_repeated = record.text[0] != '\0'; /* The VM is off and unmanaged then. */
 	int rc = is_repeated ? confirm_unsaved(task, vm, record.text, point, targets)
 			     : vrms_power_off(task, vm, vrms_vm_options(task)->force);

@@ -4,10 +4,10 @@
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/explain.h"
+#include "cli/domain/unfinished.h"
 #include "common/array.h"
 #include "common/format.h"
 #include "common/word_list.h"
-#include "hypervisor/records/move_record.h"
 #include "pacemaker/cib_vm_settings.h"
 #include "placement/io/cib_write.h"
 #include "cli/vm/disks_lvm.h"
@@ -107,8 +107,10 @@ static void show_domain(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (has_live || has_next) {
 		show_devices(task, has_live ? &live : &next);
 	}
-	if (vrms_move_record_refuse(next.root, task->error) < 0) {
-		ITEM(task, "disks", "%s", task->error->text);
+	const struct vrms_unfinished work = vrms_unfinished_find(task, vm, &next);
+
+	if (work.text.text[0] != '\0') {
+		ITEM(task, "disks", "%s", work.text.text);
 	}
 	if (has_live && has_next) {
 		show_differences(task, vm, next.text);

@@ -3,6 +3,7 @@
 
 #include "cli/domain/disk_guard.h"
 #include "cli/domain/hosts.h"
+#include "cli/domain/unfinished.h"
 #include "cli/vm/fit.h"
 #include "cli/vm/sync.h"
 #include "cluster/vm_users.h"
@@ -244,7 +245,7 @@ int vrms_users_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
 	int rc = vrms_managed_vm_check_disks(task, vm);
 
 	if (rc == 0) {
-		rc = vrms_managed_vm_check_not_restoring(task, vm);
+		rc = vrms_unfinished_refuse(task, vm, NULL);
 	}
 	if (rc < 0 || vm->id == NULL || vm->host != NULL) {
 		return rc;

@@ -40,7 +40,10 @@ FUZZ(drift)
 
 static void edit_definition(struct vrms_xml_edit *definition, bool is_back)
 {
-	if (!fuzz_ok(vrms_move_record_refuse(definition->root, &fuzz_error))) {
+	const xmlNode *record = vrms_move_record_find(definition->root);
+
+	assert(vrms_move_record_explain(record).text[0] != '\0');
+	if (record != NULL) {
 		vrms_xml_edit_end_move(definition, is_back);
 	}
 	fuzz_ok(vrms_hardware_undo_virtio(definition, &fuzz_error));

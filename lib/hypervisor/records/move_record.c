@@ -87,19 +87,6 @@ struct vrms_format vrms_move_record_explain(const xmlNode *record)
 			   is_back ? "back " : "", vrms_xml_get(record, is_back ? "from" : "to"));
 }
 
-int vrms_move_record_refuse(const xmlNode *domain, struct vrms_error *error)
-{
-	const xmlNode *record = vrms_move_record_find(domain);
-	const char *name = vrms_xml_text(vrms_xml_child(domain, "name")) ?: "";
-
-	if (record != NULL) {
-		return vrms_error_set(error, -EBUSY, "%s; \"vrms vm move-disk %s\" finishes that",
-				      vrms_move_record_explain(record).text,
-				      vrms_format_argument(name).text);
-	}
-	return 0;
-}
-
 void vrms_move_record_announce(const char *resource)
 {
 	(void)mknod(vrms_format(VRMS_MOVE_PROGRESS_PATH, resource).text, S_IFREG | 0644, 0);

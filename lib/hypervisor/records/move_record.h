@@ -63,9 +63,6 @@ char *vrms_move_record_redirect_nvram(const char *live, const char *definition);
 /* Returns a text such as "vda is being moved to /srv/db1-vda.qcow2".  The record may be NULL. */
 struct vrms_format vrms_move_record_explain(const xmlNode *record);
 
-/* Returns -EBUSY with the ways to end the move, if the <domain> has a record. */
-VRMS_MUST_CHECK int vrms_move_record_refuse(const xmlNode *domain, struct vrms_error *error);
-
 /* Creates the resource's file of progress, unless it exists. */
 void vrms_move_record_announce(const char *resource);
 
