@@ -22,6 +22,8 @@ cluster_libvrms_cluster_a_SOURCES = \
 	cluster/reply.c cluster/reply.h \
 	cluster/roll_record.c cluster/roll_record.h \
 	cluster/site_state.c cluster/site_state.h \
+	cluster/state_table.c cluster/state_table.h \
+	cluster/state_table_cib.c cluster/state_table_files.c cluster/state_table_vm.c \
 	cluster/value.h \
 	cluster/verbs.c cluster/verbs.h \
 	cluster/vm_fit.c cluster/vm_fit.h cluster/vm_fit_pages.c \

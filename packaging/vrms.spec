@@ -105,6 +105,7 @@ find %{buildroot} -name '*vrms[-_]lab*' ! -name '*.html' -delete
 %{_docdir}/vrms
 %{_mandir}/man5/vrms_state.5*
 %{_mandir}/man7/vrms_failures.7*
+%{_mandir}/man7/vrms_records.7*
 %{_mandir}/man8/vrms.8*
 %{_mandir}/man[78]/vrms-*
 %exclude %{_mandir}/man8/vrms-backup*

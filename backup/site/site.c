@@ -8,13 +8,12 @@
 #include "backup/disk/restore.h"
 #include "backup/vm/cluster_config.h"
 #include "backup/vm/config_file.h"
+#include "cluster/state_table.h"
 #include "common/array.h"
 #include "common/word_list.h"
 #include "hypervisor/domain_xml.h"
 #include "pacemaker/cib_edit.h"
-#include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_start_order.h"
-#include "pacemaker/cib_sick.h"
 
 static const char empty_cib[] = "<cib><configuration><crm_config/><nodes/><resources/>"
 				"<constraints/></configuration></cib>";
@@ -203,20 +202,18 @@ static void add_backed_up_vms(struct vrms_repository *repository, const struct v
 	}
 }
 
-/* The fail-over lists fit only the old hosts, and the other elements belonged to running commands.
- */
+/* The fail-over lists fit only the old hosts, and other elements belonged to running commands. */
 static void remove_transient(xmlNode *parent)
 {
-	static const char *const prefixes[] = {"vrms-plan-",         "vrms-mover-",
-					       VRMS_CIB_HOLD_PREFIX, VRMS_CIB_ABORT_PREFIX,
-					       VRMS_CIB_OFF_PREFIX,  VRMS_CIB_MOVE_PREFIX,
-					       VRMS_CIB_SICK_BAN};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(prefixes); i++) {
-		vrms_cib_edit_remove(parent, prefixes[i]);
-	}
 	VRMS_XML_FOR_EACH (child, parent, NULL) {
-		remove_transient(child);
+		const struct vrms_state_row *row =
+		    vrms_state_row_find(VRMS_STATE_ELEMENT, vrms_xml_get(child, "id"));
+
+		if (row != NULL && row->saving == VRMS_STATE_NOT_RECOVERED) {
+			vrms_xml_remove(child);
+		} else {
+			remove_transient(child);
+		}
 	}
 }
 

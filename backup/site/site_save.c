@@ -8,6 +8,7 @@
 #include "backup/disk/take.h"
 #include "backup/site/site.h"
 #include "backup/vm/live_list.h"
+#include "cluster/state_table.h"
 #include "common/array.h"
 #include "common/file.h"
 #include "common/word_list.h"
@@ -17,40 +18,6 @@
 #define LEFT_OUT "(secret)"
 
 enum { FILE_BYTES_MAX = 4 << 20 };
-
-enum secrecy {
-	OPEN,
-	SETTINGS, /* Some of its lines may be secret. */
-	SECRET,
-};
-
-/* The repository's key and the credentials of its remotes are on the sheet, and are not saved. */
-static const struct {
-	const char *pattern;
-	enum secrecy secrecy;
-} saved_files[] = {
-    {"/etc/corosync/corosync.conf", SETTINGS},
-    {"/etc/corosync/authkey", SECRET},
-    {"/etc/corosync/vrmsd.conf", SETTINGS},
-    {"/etc/pacemaker/authkey", SECRET},
-    {"/etc/default/pacemaker", SETTINGS},
-    {"/etc/default/sbd", SETTINGS},
-    {"/etc/sysconfig/pacemaker", SETTINGS},
-    {"/etc/sysconfig/sbd", SETTINGS},
-    {"/etc/drbd.d/*", SECRET},
-    {"/etc/multipath.conf", OPEN},
-    {"/etc/network/interfaces", SECRET},
-    {"/etc/network/interfaces.d/*", SECRET},
-    {VRMS_CONFDIR "/vrmsd.conf", SETTINGS},
-    {VRMS_CONFDIR "/backup.conf", SETTINGS},
-    {VRMS_CONFDIR "/storage/*", OPEN},
-    {VRMS_CONFDIR "/fence/*", SECRET},
-    {VRMS_CONFDIR "/relay.key", SECRET},
-    {VRMS_STATEDIR "/notify.json", SECRET},
-    {"/etc/libvirt/qemu/networks/*.xml", OPEN},
-    {"/etc/libvirt/storage/*.xml", OPEN},
-    {"/etc/libvirt/secrets/*", SECRET},
-};
 
 void vrms_saved_site_files_done(struct vrms_saved_site_files *files)
 {
@@ -129,7 +96,7 @@ static char *redact_settings(const char *text)
 	return result;
 }
 
-static int add_file(const char *path, const char *name, enum secrecy secrecy,
+static int add_file(const char *path, const char *name, enum vrms_state_saving saving,
 		    struct vrms_saved_site_files *open, struct vrms_saved_site_files *secret,
 		    struct vrms_error *error)
 {
@@ -140,12 +107,12 @@ static int add_file(const char *path, const char *name, enum secrecy secrecy,
 	if (rc < 0) {
 		return rc == -ENOENT || rc == -EISDIR ? 0 : rc;
 	}
-	if (secrecy == SETTINGS) {
+	if (saving == VRMS_STATE_SAVED_SETTINGS) {
 		char *redacted VRMS_CLEANUP(vrms_freep) = redact_settings(data);
 
 		add_both(open, secret, name, redacted, data);
 	} else {
-		add(secrecy == OPEN ? open : secret, name, VRMS_TAKE(data), size);
+		add(saving == VRMS_STATE_SAVED ? open : secret, name, VRMS_TAKE(data), size);
 	}
 	return 0;
 }
@@ -155,9 +122,11 @@ static int add_settings(const char *root, struct vrms_saved_site_files *open,
 {
 	int rc = 0;
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(saved_files) && rc == 0; i++) {
-		char *pattern VRMS_CLEANUP(vrms_freep) =
-		    vrms_xasprintf("%s%s", root, saved_files[i].pattern);
+	VRMS_EACH_STATE_ROW (row) {
+		if (row->saving < VRMS_STATE_SAVED || rc != 0) {
+			continue;
+		}
+		char *pattern VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%s%s", root, row->name);
 		glob_t found VRMS_CLEANUP(globfree) = {0};
 
 		if (glob(pattern, 0, NULL, &found) == GLOB_NOSPACE) {
@@ -165,7 +134,7 @@ static int add_settings(const char *root, struct vrms_saved_site_files *open,
 		}
 		for (size_t k = 0; k < found.gl_pathc && rc == 0; k++) {
 			rc = add_file(found.gl_pathv[k], found.gl_pathv[k] + strlen(root) + 1,
-				      saved_files[i].secrecy, open, secret, error);
+				      row->saving, open, secret, error);
 		}
 	}
 	return rc;

@@ -18,6 +18,7 @@
 #include "cli/hosts/services.h"
 #include "cli/setup/setup.h"
 #include "cluster/site_state.h"
+#include "cluster/state_table.h"
 #include "cluster/verbs.h"
 #include "common/alloc.h"
 #include "common/file.h"
@@ -414,10 +415,6 @@ static int end_jobs(json_t *answer, struct vrms_error *error)
 
 static int leave(const json_t *request, json_t *answer, struct vrms_error *error)
 {
-	static const char *const keys[] = {VRMS_MEMBER_RING_KEY, VRMS_REMOTE_KEY,
-					   VRMS_REMOTE_RELAY_KEY_PATH,
-					   VRMS_QDEVICE_DATABASE "/cert9.db",
-					   VRMS_QDEVICE_DATABASE "/key4.db"};
 	int rc = vrms_field_true(request, "keeps_jobs") ? 0 : end_jobs(answer, error);
 
 	if (rc == 0) {
@@ -426,11 +423,12 @@ static int leave(const json_t *request, json_t *answer, struct vrms_error *error
 	if (rc < 0) {
 		return rc;
 	}
-	rc = remove_matches("{" VRMS_FENCE_SECRETS "/*," VRMS_STATEDIR
-			    "/{notify.json,roll.json,hosts.json,firmware/*}}",
-			    error);
-	for (size_t i = 0; rc == 0 && i < VRMS_COUNT_OF(keys); i++) {
-		rc = set_aside(keys[i], error);
+	VRMS_EACH_STATE_ROW (row) {
+		if (rc == 0 && row->at_node_remove == VRMS_STATE_DELETE) {
+			rc = remove_matches(row->name, error);
+		} else if (rc == 0 && row->at_node_remove == VRMS_STATE_SET_ASIDE) {
+			rc = set_aside(row->name, error);
+		}
 	}
 	if (rc == 0 && vrms_remote_is_this_host()) {
 		rc = set_aside(VRMS_SETTINGS_PATH, error);

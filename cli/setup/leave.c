@@ -6,9 +6,13 @@
 #include "cli/base/task.h"
 #include "cli/setup/leave_cib.h"
 #include "cli/setup/setup.h"
+#include "cluster/state_table.h"
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/host.h"
+#include "common/text.h"
+#include "common/word_list.h"
+#include "hypervisor/domain_xml.h"
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
@@ -188,6 +192,60 @@ static int take_steps(bool is_whole, bool dry_run, char **cib, struct vrms_error
 	return 0;
 }
 
+static bool has_item(const struct vrms_cib *cib, int vm, const struct vrms_state_row *row)
+{
+	const char *path = vrms_cib_param(cib, vm, VRMS_CIB_NONE, "config");
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (row->is_in_definition != NULL) {
+		return path != NULL &&
+		       vrms_text_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &xml, NULL, NULL) == 0 &&
+		       row->is_in_definition(xml);
+	}
+	return vrms_param_is_set(row->place == VRMS_STATE_PARAMETER
+				     ? vrms_cib_param(cib, vm, VRMS_CIB_NONE, row->name)
+				     : vrms_cib_meta(cib, vm, row->name));
+}
+
+/* Returns how many items of that fate the VMs of our agent have.  It refuses the first one, or
+ * names them all. */
+static int find_items(const struct vrms_cib *cib, enum vrms_state_fate fate,
+		      struct vrms_error *error)
+{
+	int count = 0;
+
+	VRMS_EACH_VM (vm, cib) {
+		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, vm);
+
+		VRMS_EACH_STATE_ROW (row) {
+			if (row->at_leave != fate || !vrms_text_is(resource->provider, "vrms") ||
+			    !has_item(cib, vm, row)) {
+				continue;
+			}
+			if (fate == VRMS_STATE_REFUSE) {
+				return vrms_error_set(error, -EBUSY, "%s %s", resource->id,
+						      row->leave_text);
+			}
+			printf("left to you: %s %s\n", resource->id, row->leave_text);
+			count++;
+		}
+	}
+	return count;
+}
+
+/* This comes before the first step, because a repeated command would find the VMs with another
+ * agent. */
+static int check_vms(const char *text, struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, error);
+
+	if (rc == 0) {
+		rc = find_items(cib, VRMS_STATE_REFUSE, error);
+	}
+	return rc < 0 ? rc : find_items(cib, VRMS_STATE_NAME, error);
+}
+
 /* The larger buffer comes from a file of our packages. */
 static void warn_of_buffer(const char *text)
 {
@@ -209,6 +267,11 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 
 	if (rc < 0) {
 		return rc;
+	}
+	int named = is_whole ? check_vms(cib, error) : 0;
+
+	if (named < 0) {
+		return named;
 	}
 	rc = take_steps(is_whole, dry_run, &cib, error);
 	if (rc < 0) {
@@ -232,7 +295,7 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 	if (is_whole) {
 		warn_of_buffer(text);
 	}
-	if (is_whole && vrms_leave_list_remaining(&edit, stdout) > 0) {
+	if (is_whole && named + vrms_leave_list_remaining(&edit, stdout) > 0) {
 		return VRMS_EXIT_NOT_SO;
 	}
 	if (!dry_run) {

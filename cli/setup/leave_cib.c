@@ -5,13 +5,12 @@
 
 #include "cli/setup/ids.h"
 #include "cluster/value.h"
-#include "cli/planning/reach.h"
-#include "cluster/firmware_state.h"
+#include "cluster/state_table.h"
 #include "common/alloc.h"
 #include "common/parse.h"
+#include "common/word_list.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
-#include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_sick.h"
 #include "placement/io/cib_write.h"
 
@@ -209,35 +208,44 @@ static int clear_plan(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *
 	return vrms_leave_replace(edit, after, error);
 }
 
+/* An attribute with our prefix goes also if no row knows it. */
+static bool is_dropped_attribute(const char *name)
+{
+	const struct vrms_state_row *row = vrms_state_row_find(VRMS_STATE_ATTRIBUTE, name);
+
+	return (vrms_starts_with(name, "vrms-") || vrms_starts_with(name, "#health-vrms-")) &&
+	       (row == NULL || row->at_leave != VRMS_STATE_NAME);
+}
+
 static void drop_attributes(struct vrms_cib_edit *edit, FILE *out)
 {
 	for (const xmlNode *at = edit->configuration, *next; at != NULL; at = next) {
-		const char *name = vrms_xml_get(at, "name") ?: "";
-
 		next = vrms_xml_walk(edit->configuration, at);
 		if (vrms_xml_is_named(at, "nvpair") && at->children == NULL &&
-		    (strstr(name, "vrms-") == name || strstr(name, "#health-vrms-") == name)) {
+		    is_dropped_attribute(vrms_xml_get(at, "name") ?: "")) {
 			fprintf(out, "remove the attribute %s\n", vrms_xml_get(at, "id"));
 			drop(edit, (xmlNode *)at);
 		}
 	}
 }
 
+/* Returns the number of the row's elements that it has dropped. */
+static int drop_elements(struct vrms_cib_edit *edit, const char *section,
+			 const struct vrms_state_row *row)
+{
+	int count = 0;
+
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(edit->configuration, section), NULL) {
+		if (vrms_state_row_find(VRMS_STATE_ELEMENT, vrms_xml_get(at, "id")) == row) {
+			drop(edit, at);
+			count++;
+		}
+	}
+	return count;
+}
+
 int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
 {
-	static const struct {
-		const char *section, *prefix, *text;
-	} leftovers[] = {
-	    {"constraints", VRMS_REACH_PREFIX, "remove the preferences of connections\n"},
-	    {"constraints", VRMS_CIB_MOVE_PREFIX, "remove the constraints of unfinished moves\n"},
-	    {"constraints", VRMS_CIB_SICK_BAN, "remove the bans from sick hosts\n"},
-	    {"crm_config", "vrms-balance", "remove the balancer's settings\n"},
-	    {"crm_config", "vrms-roll", "remove the record of vrms roll\n"},
-	    {"crm_config", "vrms-doctor", "remove the doctor's mutes\n"},
-	    {"crm_config", VRMS_FIRMWARE_SET, "remove the list of the VMs with a TPM\n"},
-	    {"crm_config", VRMS_SETUP_CHANGE_OVER, "remove the record of the change-over\n"},
-	    {"crm_config", VRMS_SETUP_RECORD, "remove the record of vrms setup\n"},
-	};
 	int rc = clear_plan(edit, out, error);
 
 	if (rc < 0) {
@@ -245,11 +253,12 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_erro
 	}
 	/* vrmsd still runs, and would write the bans again. */
 	vrms_cib_edit_property(edit, VRMS_CIB_SICK_SET, NULL, VRMS_CIB_SICK_PROPERTY, NULL);
-	for (size_t i = 0; i < VRMS_COUNT_OF(leftovers); i++) {
-		if (vrms_cib_edit_remove(vrms_xml_child(edit->configuration, leftovers[i].section),
-					 leftovers[i].prefix) > 0) {
-			fputs(leftovers[i].text, out);
-			edit->changed = true;
+	VRMS_EACH_STATE_ROW (row) {
+		if (row->place == VRMS_STATE_ELEMENT && row->at_leave == VRMS_STATE_DELETE &&
+		    drop_elements(edit, "constraints", row) +
+			    drop_elements(edit, "crm_config", row) >
+			0) {
+			fprintf(out, "%s\n", row->leave_text);
 		}
 	}
 	drop_type(edit, "NodeHealth", out); /* its stop clears the health attributes */
@@ -377,28 +386,6 @@ int vrms_leave_resume(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *
 	return 0;
 }
 
-/* The parameters that VirtualDomain lacks, each with the options that replace it in
- * migrate_options, if there are any (virsh(1), migrate). */
-static const struct {
-	const char *name, *options;
-} own_params[] = {
-    {"migration_p2p", "--p2p"},
-    {"migration_tunnelled", "--p2p --tunnelled"},
-    {"migration_tls", "--tls"},
-    {"migration_auto_converge", "--auto-converge"},
-    {"migration_post_copy", "--postcopy --postcopy-after-precopy"},
-    {"on_io_error"},
-    {"io_error_wait"},
-    {"destroy_reserve"},
-    {"peers"},
-    {"backup"},
-    {"balance"},
-    {"after"},
-    {"ready"},
-    {"ready_timeout"},
-    {"hang_timeout"},
-};
-
 /* Appends the options that the value does not have yet, because virsh refuses an option that is
  * given twice. */
 static void add_options(xmlNode *pair, const char *options)
@@ -427,11 +414,14 @@ static xmlNode *find_param(xmlNode *resource, const char *name)
 static void translate_params(struct vrms_cib_edit *edit, xmlNode *resource, xmlNode *template,
 			     FILE *out)
 {
-	for (size_t i = 0; i < VRMS_COUNT_OF(own_params); i++) {
-		xmlNode *pair = find_param(resource, own_params[i].name);
+	VRMS_EACH_STATE_ROW (row) {
+		if (row->place != VRMS_STATE_PARAMETER || row->at_leave != VRMS_STATE_DELETE) {
+			continue;
+		}
+		xmlNode *pair = find_param(resource, row->name);
 		xmlNode *options = find_param(resource, "migrate_options");
-		bool is_kept = own_params[i].options != NULL &&
-			       is_true(pair ?: find_param(template, own_params[i].name));
+		bool is_kept = row->migrate_options != NULL &&
+			       is_true(pair ?: find_param(template, row->name));
 
 		if (is_kept && options == NULL && pair != NULL) {
 			const xmlNode *inherited = find_param(template, "migrate_options");
@@ -441,10 +431,10 @@ static void translate_params(struct vrms_cib_edit *edit, xmlNode *resource, xmlN
 			vrms_xml_set(options, "value", vrms_xml_get(inherited, "value") ?: "");
 		}
 		if (is_kept && options != NULL) {
-			add_options(options, own_params[i].options);
+			add_options(options, row->migrate_options);
 		} else if (pair != NULL) {
 			fprintf(out, "%s: drop %s, which VirtualDomain lacks\n",
-				vrms_xml_get(resource, "id"), own_params[i].name);
+				vrms_xml_get(resource, "id"), row->name);
 		}
 		if (pair != NULL) {
 			drop(edit, pair);

@@ -73,6 +73,25 @@ crm_simulate -x "$CIB_file" --node-up n2 -X >/dev/null
 sed -i '/<node id="guest"/d' "$CIB_file" # crm_simulate has added it as a member.
 expect 2 "end maintenance-mode" -- ./vrms leave cluster --dry-run
 
+# A VM whose data needs VRMS is named, or the command does not begin.
+web_has() { # SET NAME VALUE
+	cibadmin --modify --allow-create --xml-text "<primitive id='web'><$1 id='web-$1'><nvpair id='web-$2' name='$2' value='$3'/></$1></primitive>"
+}
+define() { echo "<domain type='kvm'><name>web</name><uuid>0a0a0a0a-0000-4000-8000-000000000001</uuid>$1</domain>" >"$work/web.xml"; }
+cluster '<rsc_location id="vrms-crash-web" rsc="web" node="n2" score="-INFINITY"/>'
+web_has instance_attributes config "$work/web.xml"
+web_has meta_attributes vrms-overlays vda=/srv/overlay
+crm_resource --refresh
+define "<devices><tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm></devices>"
+expect 2 "left to you: web has a TPM" "left to you: web has left a block device" "bans of VMs that kept crashing" -- ./vrms leave cluster --dry-run
+lacks "attribute web-vrms-overlays" cat "$work/output" || fail "the record of the overlay would be deleted"
+define "<metadata><m:move xmlns:m='urn:vrms:move-disk' disk='vda' from='/a' source='/a' to='/b' phase='copy'/></metadata>"
+expect 1 "web has a disk that is being moved" -- ./vrms leave cluster
+define ""
+web_has instance_attributes restoring point=web@1
+expect 1 "web is half restored" -- ./vrms leave cluster
+holds '//primitive[@id="verdict"]'
+
 # A large site is told that Pacemaker's larger buffer goes with the packages.
 cluster ''
 sed -i "s|</resources>|$(seq -f '<primitive id="d%g" class="ocf" provider="pacemaker" type="Dummy"/>' 340 | tr -d '\n')&|" "$CIB_file"

@@ -14,6 +14,7 @@ HYGIENE_TESTS = \
 	tests/hygiene/one-reader.sh \
 	tests/hygiene/options.sh \
 	tests/hygiene/pure.sh \
+	tests/hygiene/purge.sh \
 	tests/hygiene/runner.sh \
 	tests/hygiene/schedule.sh \
 	tests/hygiene/style.sh

@@ -254,7 +254,30 @@ count_cases() {
 	[ "$passed" != 0 ] || exit 77
 }
 
+# Prints the names of VRMS in the hosts' saved CIBs and in /var/lib/vrms that vrms_records(7) lacks.
+list_unknown_state() {
+	local cib name pattern patterns
+	mapfile -t patterns < <(zcat -f "${VRMS_LAB_STAGE:-}"/usr/share/man/man7/vrms_records.7* | sed -n 's/^\.It Li "\(\\&\)\?\(.*\)"$/\2/p' | grep -vx 'vrms[-_]\*')
+	{
+		for cib in "$DIR"/nodes/*/var/lib/pacemaker/cib/cib.xml; do
+			[ ! -s "$cib" ] || "$(dirname "${BASH_SOURCE[0]}")/helpers/cib_names.py" "$cib"
+		done
+		find "$DIR"/nodes -path '*/var/lib/vrms/*' ! -type d ! -name '.*' | sed 's|.*\(/var/lib/vrms/\)|\1|'
+	} | sort -u | while read -r name; do
+		for pattern in "${patterns[@]}"; do
+			# shellcheck disable=SC2053 # It is a pattern.
+			[[ $name != $pattern ]] || continue 2
+		done
+		echo "$name"
+	done
+}
+state_has_rows() { prints_nothing list_unknown_state; }
+
 finish() {
+	if [ -d "$DIR/nodes" ] && ! (state_has_rows); then
+		echo "not ok - cluster/state_table.h has a row for all that the test has stored"
+		failed=$((failed + 1))
+	fi
 	take_down || failed=$((failed + 1))
 	trap - EXIT
 	count_cases
