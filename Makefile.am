@@ -30,7 +30,7 @@ BUILT_SOURCES    =
 CLEANFILES       =
 dist_man_MANS    =
 nodist_man_MANS  =
-EXTRA_DIST       = autogen.sh README.md NEWS HACKING.md COPYING .clang-format .ci/run
+EXTRA_DIST       = autogen.sh README.md NEWS HACKING.md SECURITY.md COPYING .clang-format .ci/run
 # Archives that may call memory and string functions only (tests/hygiene/pure.sh).
 PURE_ARCHIVES    =
 

@@ -13,7 +13,7 @@ include tests/packages/local.mk
 include tests/lab/local.mk
 include tests/bench/local.mk
 
-EXTRA_DIST += tests/list.sh tests/run-one.sh tests/summary.sh tests/allowed-skips tests/last-release tests/stock-kernel.sh
+EXTRA_DIST += tests/coverage.sh tests/list.sh tests/run-one.sh tests/summary.sh tests/allowed-skips tests/last-release tests/stock-kernel.sh
 
 .PHONY: check-list
 check-list:
@@ -43,6 +43,24 @@ as-test-%:
 .PHONY: check-clang
 check-clang:
 	cd $(top_srcdir) && MAKEFLAGS= CC=clang VRMS_BUILD=$(abs_builddir)/clang ./autogen.sh check
+
+# The counters need a build of their own.  They add up over all runs until that directory is removed.
+.PHONY: coverage compile_commands.json
+coverage:
+	@command -v gcovr >/dev/null || { echo "make coverage needs the package gcovr" >&2; exit 1; }
+	$(MKDIR_P) coverage
+	cd coverage && { [ -e Makefile ] || $(abs_top_srcdir)/configure -q --enable-coverage CFLAGS=-g0 \
+		--prefix=/usr --sysconfdir=/etc --localstatedir=/var; }
+	+$(MAKE) $(AM_MAKEFLAGS) -C coverage check
+	+$(if $(COVERAGE_ROWS),$(MAKE) $(AM_MAKEFLAGS) -C coverage check-lab LAB_ROWS='$(COVERAGE_ROWS)')
+	cd coverage && $(abs_top_srcdir)/tests/coverage.sh $(abs_top_srcdir)
+
+# bear sees only what is compiled, so the objects go first.
+compile_commands.json:
+	@command -v bear >/dev/null || { echo "make $@ needs the package bear" >&2; exit 1; }
+	+$(MAKE) $(AM_MAKEFLAGS) mostlyclean-compile
+	+bear --output $@ -- $(MAKE) $(AM_MAKEFLAGS) all $(check_LIBRARIES) $(check_PROGRAMS)
+DISTCLEANFILES = compile_commands.json
 
 # The lab tests would build it themselves, but beside other labs.
 .PHONY: last-release
