@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The part of task.h that sleeps, and says what a signal means for a task. */
+/* The part of task.h that sleeps, and says what Ctrl-C and other signals mean for a task. */
 #include <errno.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
