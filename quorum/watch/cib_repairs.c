@@ -24,6 +24,11 @@ static void start(const char *resource, const char *purpose, const char *const *
 	}
 }
 
+static const char *name_of_dc(const struct vrms_cib *cib)
+{
+	return vrms_cib_node(cib, vrms_cib_controller(cib))->name;
+}
+
 /* While migrate_to is pending on a lost host, the scheduler plans a stop on the target.  It takes a
  * remote target for offline then, so it blocks the start (unpack_rsc_op()), and nothing makes it
  * run again after the fence. */
@@ -43,7 +48,7 @@ static bool is_target_overlooked(const struct vrms_cib *cib, int resource)
 /* A transition whose graph has a loop ends before the probe, and no other one follows
  * (te_graph_trigger()).  That happens to a group whose target's connection moves at the same time.
  * Returns whether a VM awaits a probe that has not begun. */
-static bool remind_of_probe(const struct vrms_cib *cib, const char *here)
+static bool remind_of_probe(const struct vrms_cib *cib)
 {
 	enum { FIRST_SWEEP = 3, SWEEPS_BETWEEN = 30 };
 	static unsigned sweeps;
@@ -60,7 +65,7 @@ static bool remind_of_probe(const struct vrms_cib *cib, const char *here)
 		if (++sweeps % SWEEPS_BETWEEN == FIRST_SWEEP) {
 			start(resource->id, "asking Pacemaker for its probe again",
 			      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--refresh", resource->id,
-					here));
+					name_of_dc(cib)));
 		}
 		return true;
 	}
@@ -109,7 +114,7 @@ static bool has_probe_copy(const xmlNode *history)
 
 /* The deletion aborts the transition (process_op_deletion() in Pacemaker's controller), so it waits
  * until no action is under way. */
-static void delete_probe_copies(const struct vrms_cib *cib)
+static bool delete_probe_copies(const struct vrms_cib *cib)
 {
 	bool has_copies = false;
 
@@ -118,7 +123,7 @@ static void delete_probe_copies(const struct vrms_cib *cib)
 			const struct vrms_cib_run run = vrms_cib_run(cib, i, node_at);
 
 			if (run.is_busy || run.is_leaving) {
-				return;
+				return false;
 			}
 			has_copies |=
 			    run.is_running && has_probe_copy(vrms_cib_history(cib, i, node_at));
@@ -129,6 +134,7 @@ static void delete_probe_copies(const struct vrms_cib *cib)
 		      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--delete",
 				VRMS_CIB_PROBE_COPIES));
 	}
+	return false;
 }
 
 /* Deletes the expired bans of agents/vm/guest/crash_loop.h, and returns whether there is any ban.
@@ -195,10 +201,68 @@ static void mark_needs(const struct vrms_cib *cib)
 	}
 }
 
+static bool sweep_holds(const struct vrms_cib *cib)
+{
+	bool has_holds = false;
+
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		char stale[VRMS_CIB_HOLD_XPATH_BYTES];
+
+		has_holds = vrms_cib_hold_find(cib, i, stale) || has_holds;
+		if (stale[0] != '\0') {
+			start(vrms_cib_resource(cib, i)->id,
+			      "deleting a hold that has expired or whose host is fenced",
+			      VRMS_ARGV(VRMS_CIB_DELETE(stale)));
+		}
+	}
+	return has_holds;
+}
+
+static bool probe_overlooked_targets(const struct vrms_cib *cib)
+{
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const char *id = vrms_cib_resource(cib, i)->id;
+
+		if (is_target_overlooked(cib, i)) {
+			start(id, "making Pacemaker probe the target of its migration",
+			      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--refresh", id,
+					name_of_dc(cib)));
+		}
+	}
+	return false;
+}
+
+static bool has_new_moves(const struct vrms_cib *cib)
+{
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_location") {
+		if (vrms_starts_with(vrms_xml_get(at, "id") ?: "", VRMS_CIB_MOVE_PREFIX)) {
+			return access(VRMS_LEFTOVER_MARK, F_OK) < 0;
+		}
+	}
+	return false;
+}
+
+/* A row without a mark repairs the CIB itself, and returns whether it has to be called again.  Any
+ * other row returns whether the job of vrmsd that watches its mark may have work. */
+static const struct {
+	bool (*run)(const struct vrms_cib *cib);
+	const char *mark;
+} repairs[] = {
+    {sweep_holds},
+    {probe_overlooked_targets},
+    {sweep_crash_bans},
+    {sweep_stale_actions},
+    {delete_probe_copies},
+    {may_need_retry, VRMS_RETRY_MARK},
+    {has_new_moves, VRMS_LEFTOVER_MARK},
+    {vrms_cib_sick_has_any, VRMS_CURE_MARK},
+    {remind_of_probe},
+};
+
 bool vrms_cib_repairs_sweep(const xmlNode *root, const char *node)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	bool has_holds = false;
+	bool is_due_again = false;
 
 	if (root == NULL || vrms_cib_from_tree(root, "CIB", &cib, NULL) < 0) {
 		return false;
@@ -208,34 +272,13 @@ bool vrms_cib_repairs_sweep(const xmlNode *root, const char *node)
 	    vrms_cib_controller(cib) != vrms_cib_find_node(cib, node)) {
 		return false;
 	}
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const char *id = vrms_cib_resource(cib, i)->id;
-		char stale[VRMS_CIB_HOLD_XPATH_BYTES];
+	for (size_t i = 0; i < VRMS_COUNT_OF(repairs); i++) {
+		bool is_so = repairs[i].run(cib);
 
-		has_holds = vrms_cib_hold_find(cib, i, stale) || has_holds;
-		if (stale[0] != '\0') {
-			start(id, "deleting a hold that has expired or whose host is fenced",
-			      VRMS_ARGV(VRMS_CIB_DELETE(stale)));
+		if (is_so && repairs[i].mark != NULL) {
+			(void)!vrms_file_write(repairs[i].mark, "", 0, 0644, NULL);
 		}
-		if (is_target_overlooked(cib, i)) {
-			start(id, "making Pacemaker probe the target of its migration",
-			      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--refresh", id, node));
-		}
+		is_due_again |= is_so && repairs[i].mark == NULL;
 	}
-	has_holds = sweep_crash_bans(cib) || has_holds;
-	has_holds = sweep_stale_actions(cib) || has_holds;
-	delete_probe_copies(cib);
-	if (may_need_retry(cib)) {
-		(void)!vrms_file_write(VRMS_RETRY_MARK, "", 0, 0644, NULL);
-	}
-	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_location") {
-		if (vrms_starts_with(vrms_xml_get(at, "id") ?: "", VRMS_CIB_MOVE_PREFIX) &&
-		    access(VRMS_LEFTOVER_MARK, F_OK) < 0) {
-			(void)!vrms_file_write(VRMS_LEFTOVER_MARK, "", 0, 0644, NULL);
-		}
-	}
-	if (vrms_cib_sick_has_any(cib)) {
-		(void)!vrms_file_write(VRMS_CURE_MARK, "", 0, 0644, NULL);
-	}
-	return remind_of_probe(cib, node) || has_holds;
+	return is_due_again;
 }
