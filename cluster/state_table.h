@@ -49,6 +49,11 @@ enum vrms_state_saving {
 	VRMS_STATE_SAVED_SECRET,
 };
 
+struct vrms_state_vm {
+	const char *config, *xml; /* the path and the text of its definition */
+	bool has_our_agent;
+};
+
 struct vrms_state_row {
 	const char *name; /* a pattern for fnmatch(3) */
 	enum vrms_state_place place;
@@ -63,7 +68,7 @@ struct vrms_state_row {
 	const char *migrate_options; /* replace a parameter that is true (virsh(1), migrate) */
 	/* Returns whether the VM with this definition has the item.  It is NULL for an item of the
 	 * CIB. */
-	bool (*is_in_definition)(const char *xml);
+	bool (*is_in_definition)(const struct vrms_state_vm *vm);
 };
 
 /* Returns the row after `row`, the first one for NULL, or NULL after the last. */

@@ -2,12 +2,15 @@
 /* The rows of state_table.h for the files of a host. */
 #include <stddef.h>
 
+#include "cluster/firmware_state.h"
 #include "cluster/state_table.h"
-#include "hypervisor/firmware_files.h"
 
-static bool has_firmware_state(const char *xml)
+static bool has_firmware_state(const struct vrms_state_vm *vm)
 {
-	return vrms_firmware_files_read(xml, &(struct vrms_firmware_files){0});
+	struct vrms_firmware_files files;
+
+	return vrms_firmware_files_read(vm->xml, &files) &&
+	       (vm->has_our_agent || vrms_firmware_is_kept(files.id.uuid));
 }
 
 const struct vrms_state_row vrms_state_file_rows[] = {
@@ -25,27 +28,34 @@ const struct vrms_state_row vrms_state_file_rows[] = {
      "other hosts.",
      .at_node_remove = VRMS_STATE_OWN_STEP, .saving = VRMS_STATE_SAVED_SETTINGS},
     {VRMS_CONFDIR "/backup.key", VRMS_STATE_FILE,
-     "vrms backup init writes the key of the repository. The recovery sheet has it, and no backup "
-     "does."},
+     "The administrator creates the key of the repository. The recovery sheet has it, and no "
+     "backup does."},
     {VRMS_CONFDIR "/*.s3", VRMS_STATE_FILE,
      "These are the credentials for a copy in S3. The recovery sheet has them, and no backup "
      "does."},
     {VRMS_CONFDIR "/storage/*", VRMS_STATE_FILE,
-     "vrms storage describes each shared volume group here. vrms leave refuses while there is one.",
-     "The removal of the group deletes it.", .saving = VRMS_STATE_SAVED},
+     "vrms storage describes each shared volume group here, and the administrator may add an "
+     "lvm.conf. vrms leave refuses while there is a group.",
+     "The removal of a group deletes its file.", .saving = VRMS_STATE_SAVED},
     {VRMS_CONFDIR "/fence/*", VRMS_STATE_FILE,
-     "vrms fence add keeps the passwords of fence devices here.",
+     "vrms fence add keeps the passwords of fence devices and the script for sbd here.",
      .at_node_remove = VRMS_STATE_DELETE, .saving = VRMS_STATE_SAVED_SECRET},
     {VRMS_CONFDIR "/relay.key", VRMS_STATE_FILE,
      "vrms node add --remote writes the key of the connections to remote hosts.",
      .at_node_remove = VRMS_STATE_SET_ASIDE, .saving = VRMS_STATE_SAVED_SECRET},
+    {VRMS_CONFDIR "/*.before-vrms", VRMS_STATE_FILE,
+     "vrms node add and remove give this name to the keys and settings that they set aside. These "
+     "files can hold secrets.",
+     .may_delete = true},
+    {VRMS_CONFDIR "/backup.conf.removed", VRMS_STATE_FILE,
+     "vrms node remove gives this name to backup.conf.", .may_delete = true},
     {VRMS_STATEDIR "/firmware/*", VRMS_STATE_FILE,
-     "vrmsd keeps a copy of each VM's UEFI variables and TPM state here. vrms vm remove deletes it "
-     "only together with the disks.",
+     "vrmsd keeps a copy of each VM's UEFI variables and TPM state here. vrms vm remove empties it "
+     "only if it deletes the disks.",
      .at_leave = VRMS_STATE_NAME, .at_vm_remove = VRMS_STATE_OWN_STEP,
      .at_node_remove = VRMS_STATE_DELETE, .purged_by = "vrmsd",
-     .leave_text = "has a TPM or UEFI variables in a host's own files, which VirtualDomain does "
-		   "not carry through a fail-over; put them on shared storage",
+     .leave_text = "has a TPM or UEFI variables in a host's own files, which VirtualDomain loses "
+		   "at a fail-over, and a TPM's state even at a stop; see vrms-leave(8)",
      .is_in_definition = has_firmware_state},
     {VRMS_STATEDIR "/setup.json", VRMS_STATE_FILE,
      "vrms setup notes what it has changed on this host.",
@@ -88,15 +98,22 @@ const struct vrms_state_row vrms_state_file_rows[] = {
      .purged_by = "vrms-backup"},
     {VRMS_STATEDIR "/import/*", VRMS_STATE_FILE,
      "vrms vm import records here how far an import has come.",
-     "The import deletes its record when it is complete."},
+     "The import deletes its record when it is complete. The old host's definition may stay."},
     {VRMS_STATEDIR "/trash/*", VRMS_STATE_FILE,
-     "vrms vm remove saves the definition and the resource of each VM here.", .may_delete = true},
+     "vrms vm remove saves the definition of each VM here.",
+     "A later removal deletes the files that are older than 30 days.", .may_delete = true},
     {VRMS_LOGDIR "/*", VRMS_STATE_FILE, "vrmsd writes its journal here, and a roll its log.",
      "vrmsd rotates the journal.", .may_delete = true, .purged_by = "vrmsd"},
     {"/etc/systemd/system/vrms-backup.timer.d/*", VRMS_STATE_FILE,
      "vrms backup schedule install-timers sets the times of the timer here.", .may_delete = true,
      .purged_by = "vrms-backup"},
+    {"/etc/systemd/system/*.service.d/vrms*.conf", VRMS_STATE_FILE,
+     "vrms fence add and the fixes of vrms doctor change the units of sbd, Pacemaker and others "
+     "with these files."},
 
+    {"/run/resource-agents/VirtualMachine-*", VRMS_STATE_RUNTIME_FILE,
+     "The agent remembers here which domain each resource is, and what its fast monitor may rely "
+     "on."},
     {"/run/vrms/vrmsd.*", VRMS_STATE_RUNTIME_FILE, "These are the socket and the lock of vrmsd.",
      .purged_by = "vrmsd"},
     {"/run/vrms/verdict", VRMS_STATE_RUNTIME_FILE,
@@ -121,12 +138,14 @@ const struct vrms_state_row vrms_state_file_rows[] = {
      "The command deletes them."},
     {"/run/vrms/shut-out*", VRMS_STATE_RUNTIME_FILE,
      "These files keep a host that the storage has fenced from starting VMs.",
-     "The unfencing deletes them."},
+     "vrmsd deletes shut-out.hold when the host may return, and the unfencing then deletes "
+     "shut-out."},
     {"/run/vrms/san*", VRMS_STATE_RUNTIME_FILE,
      "fence_vrms_scsi keeps the key of this host and its registrations here. Running VMs write "
      "with that key."},
     {"/run/vrms/SanLun-*", VRMS_STATE_RUNTIME_FILE,
-     "SanLun notes the LUNs and keys of each resource here.", "Its stop deletes them."},
+     "SanLun notes here that a resource has started, and that a LUN is silent.",
+     "A stop deletes the first note."},
     {"/run/vrms/lvm-*", VRMS_STATE_RUNTIME_FILE,
      "vrmsd and the commands note here the users of volumes and the holders of their lock."},
     {"/run/vrms/claim", VRMS_STATE_RUNTIME_FILE,

@@ -5,12 +5,26 @@
 #include "cluster/state_table.h"
 #include "common/xml_read.h"
 #include "hypervisor/records/move_record.h"
+#include "hypervisor/records/overlay.h"
 
-static bool has_move(const char *xml)
+static bool has_move(const struct vrms_state_vm *vm)
 {
-	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(xml);
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(vm->xml);
 
 	return vrms_move_record_find(xmlDocGetRootElement(document)) != NULL;
+}
+
+static bool names_base(const struct vrms_state_vm *vm)
+{
+	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
+	int rc = vrms_inventory_read(&inventory, vm->xml, vm->config, &vrms_inventory_here, NULL);
+
+	VRMS_EACH_ITEM (item, &inventory) {
+		if (rc == 0 && vrms_overlay_refuse_base(item, vm->config, NULL, NULL, NULL) < 0) {
+			return true;
+		}
+	}
+	return false;
 }
 
 const struct vrms_state_row vrms_state_vm_rows[] = {
@@ -46,10 +60,23 @@ const struct vrms_state_row vrms_state_vm_rows[] = {
      "The agent lists in a running domain the block jobs that it has interrupted.",
      "The agent deletes the list when it has started them again.",
      .at_vm_remove = VRMS_STATE_WITH_OWNER},
+    {"qemu:commandline", VRMS_STATE_METADATA,
+     "For a VM outside the cluster, vrms backup restore writes its record as an argument for QEMU, "
+     "which then refuses to start.",
+     "The same command deletes it when the restore is complete.",
+     .at_vm_remove = VRMS_STATE_WITH_OWNER},
 
+    {"*.recovering", VRMS_STATE_STORAGE,
+     "A VM that boots from the repository during a recovery writes into overlays in this "
+     "directory.",
+     "The recovery deletes it when the disks are complete."},
     {"*.vrms-overlay", VRMS_STATE_STORAGE,
-     "The agent puts this link to the overlay beside an image that has an external snapshot.",
-     "It stops counting when the overlay is gone."},
+     "The agent puts this link to the overlay beside an image that has an external snapshot, or "
+     "for a block device beside the definition.",
+     "It stops counting when the overlay is gone.", .at_leave = VRMS_STATE_NAME,
+     .leave_text = "has an external snapshot, but its definition names the image below, on which "
+		   "VirtualDomain would start it",
+     .is_in_definition = names_base},
     {"*.vrms-base", VRMS_STATE_STORAGE,
      "The agent puts this link to the old image beside the overlay.",
      "It stops counting when the overlay is gone."},
@@ -61,8 +88,7 @@ const struct vrms_state_row vrms_state_vm_rows[] = {
     {"vrms-*", VRMS_STATE_STORAGE,
      "vrms backup keeps a VM's changed blocks in these bitmaps of its qcow2 images. vrms leave "
      "host removes them.",
-     "The next backup replaces them, and vrms backup release removes them.", .may_delete = true,
-     .at_vm_remove = VRMS_STATE_WITH_OWNER},
+     "The next backup replaces them, and vrms backup release removes them.", .may_delete = true},
     {"vrms_*", VRMS_STATE_STORAGE,
      "vrms storage tags each logical volume as new, ready, dirty or gone.",
      "The tag ends with its volume.", .at_vm_remove = VRMS_STATE_OWN_STEP},

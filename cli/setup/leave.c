@@ -10,6 +10,7 @@
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/host.h"
+#include "common/printable.h"
 #include "common/text.h"
 #include "common/word_list.h"
 #include "hypervisor/domain_xml.h"
@@ -192,58 +193,69 @@ static int take_steps(bool is_whole, bool dry_run, char **cib, struct vrms_error
 	return 0;
 }
 
-static bool has_item(const struct vrms_cib *cib, int vm, const struct vrms_state_row *row)
+static bool has_item(const struct vrms_cib *cib, int resource, const struct vrms_state_vm *vm,
+		     const struct vrms_state_row *row)
 {
-	const char *path = vrms_cib_param(cib, vm, VRMS_CIB_NONE, "config");
-	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-
 	if (row->is_in_definition != NULL) {
-		return path != NULL &&
-		       vrms_text_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &xml, NULL, NULL) == 0 &&
-		       row->is_in_definition(xml);
+		return vm->xml != NULL && row->is_in_definition(vm);
 	}
 	return vrms_param_is_set(row->place == VRMS_STATE_PARAMETER
-				     ? vrms_cib_param(cib, vm, VRMS_CIB_NONE, row->name)
-				     : vrms_cib_meta(cib, vm, row->name));
+				     ? vrms_cib_param(cib, resource, VRMS_CIB_NONE, row->name)
+				     : vrms_cib_meta(cib, resource, row->name));
 }
 
-/* Returns how many items of that fate the VMs of our agent have.  It refuses the first one, or
- * names them all. */
-static int find_items(const struct vrms_cib *cib, enum vrms_state_fate fate,
-		      struct vrms_error *error)
+/* Refuses the VM's first item of that fate, or names them all and returns their number.  A VM that
+ * has VirtualDomain already is named too, because an earlier run may have given it that agent. */
+static int check_vm(const struct vrms_cib *cib, int resource, enum vrms_state_fate fate,
+		    struct vrms_error *error)
 {
+	const char *id = vrms_cib_resource(cib, resource)->id;
+	struct vrms_state_vm vm = {vrms_cib_param(cib, resource, VRMS_CIB_NONE, "config"),
+				   .has_our_agent =
+				       vrms_text_is(vrms_cib_resource(cib, resource)->provider,
+						    "vrms")};
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_error why;
 	int count = 0;
 
-	VRMS_EACH_VM (vm, cib) {
-		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, vm);
-
-		VRMS_EACH_STATE_ROW (row) {
-			if (row->at_leave != fate || !vrms_text_is(resource->provider, "vrms") ||
-			    !has_item(cib, vm, row)) {
-				continue;
-			}
-			if (fate == VRMS_STATE_REFUSE) {
-				return vrms_error_set(error, -EBUSY, "%s %s", resource->id,
-						      row->leave_text);
-			}
-			printf("left to you: %s %s\n", resource->id, row->leave_text);
-			count++;
+	if (vm.config != NULL &&
+	    vrms_text_read(vm.config, VRMS_DOMAIN_XML_BYTES_MAX, &xml, NULL, &why) < 0 &&
+	    vm.has_our_agent && fate == VRMS_STATE_NAME) {
+		printf("%s is not checked for a TPM, a snapshot or a moving disk: %s\n", id,
+		       vrms_printable(why.text).text);
+	}
+	vm.xml = xml;
+	VRMS_EACH_STATE_ROW (row) {
+		if (row->at_leave != fate || !has_item(cib, resource, &vm, row)) {
+			continue;
 		}
+		if (fate == VRMS_STATE_REFUSE) {
+			return vrms_error_set(error, -EBUSY, "%s %s", id, row->leave_text);
+		}
+		printf("left to you: %s %s\n", id, row->leave_text);
+		count++;
 	}
 	return count;
 }
 
-/* This comes before the first step, because a repeated command would find the VMs with another
- * agent. */
-static int check_vms(const char *text, struct vrms_error *error)
+/* Does that for all VMs of a CIB. */
+static int check_vms(const char *text, enum vrms_state_fate fate, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, error);
+	int count = vrms_cib_read(text, strlen(text), "CIB", &cib, error);
 
-	if (rc == 0) {
-		rc = find_items(cib, VRMS_STATE_REFUSE, error);
+	if (count < 0) {
+		return count;
 	}
-	return rc < 0 ? rc : find_items(cib, VRMS_STATE_NAME, error);
+	VRMS_EACH_VM (vm, cib) {
+		int rc = check_vm(cib, vm, fate, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		count += rc;
+	}
+	return count;
 }
 
 /* The larger buffer comes from a file of our packages. */
@@ -268,8 +280,11 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	int named = is_whole ? check_vms(cib, error) : 0;
+	int named = is_whole ? check_vms(cib, VRMS_STATE_REFUSE, error) : 0;
 
+	if (is_whole && named == 0) {
+		named = check_vms(cib, VRMS_STATE_NAME, error);
+	}
 	if (named < 0) {
 		return named;
 	}
@@ -373,6 +388,13 @@ static int leave_host(struct vrms_task *task)
 	if (!task->options.dry_run && geteuid() != 0) {
 		return vrms_error_set(task->error, -EPERM,
 				      "only root can stop this host's services");
+	}
+	char *cib VRMS_CLEANUP(vrms_freep) = NULL;
+
+	/* Only vrmsd can finish a move.  A host that is in no cluster any more has nothing to
+	 * check. */
+	if (vrms_cib_fetch(&cib, NULL) == 0 && check_vms(cib, VRMS_STATE_REFUSE, task->error) < 0) {
+		return -EBUSY;
 	}
 	bool is_done = switch_off(task, "vrms-backup.timer");
 

@@ -30,7 +30,7 @@ dist_man_MANS += cli/setup/vrms-setup.8
 
 noinst_PROGRAMS += cli/setup/records_page
 cli_setup_records_page_SOURCES = cli/setup/records_page.c
-cli_setup_records_page_LDADD = cluster/libvrms-cluster.a $(DOMAIN_XML_LIBS) $(OCF_LIBS)
+cli_setup_records_page_LDADD = $(vrms_LDADD) $(OCF_LIBS)
 
 nodist_man_MANS += cli/setup/vrms_records.7
 CLEANFILES      += cli/setup/vrms_records.7

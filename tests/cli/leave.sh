@@ -4,7 +4,7 @@
 set -eu
 . "${srcdir:-.}/tests/cli/lib.sh"
 
-needs "crm_diff crm_simulate cibadmin xmllint" "pacemaker-cli-utils libxml2-utils"
+needs "crm_diff crm_simulate cibadmin xmllint qemu-img" "pacemaker-cli-utils libxml2-utils qemu-utils"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export CIB_shadow_dir="$work" CIB_file="$work/cib.xml" PATH="$work:$PATH"
@@ -85,8 +85,21 @@ crm_resource --refresh
 define "<devices><tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm></devices>"
 expect 2 "left to you: web has a TPM" "left to you: web has left a block device" "bans of VMs that kept crashing" -- ./vrms leave cluster --dry-run
 lacks "attribute web-vrms-overlays" cat "$work/output" || fail "the record of the overlay would be deleted"
+cp "$CIB_file" "$work/ours.xml"
+sed -i 's/provider="vrms" type="VirtualMachine"/provider="heartbeat" type="VirtualDomain"/' "$CIB_file"
+crm_resource --refresh
+expect 2 "left to you: web has left a block device" -- ./vrms leave cluster --dry-run
+cp "$work/ours.xml" "$CIB_file"
+qemu-img create -q -f qcow2 "$work/base.qcow2" 1M
+qemu-img create -q -f qcow2 -F qcow2 -b "$work/base.qcow2" "$work/base.snap"
+ln -s "$work/base.snap" "$work/base.qcow2.vrms-overlay"
+define "<devices><disk type='file'><driver type='qcow2'/><source file='$work/base.qcow2'/><target dev='vda'/></disk></devices>"
+expect 2 "left to you: web has an external snapshot" -- ./vrms leave cluster --dry-run
+rm "$work/web.xml"
+expect 2 "web is not checked for a TPM" -- ./vrms leave cluster --dry-run
 define "<metadata><m:move xmlns:m='urn:vrms:move-disk' disk='vda' from='/a' source='/a' to='/b' phase='copy'/></metadata>"
 expect 1 "web has a disk that is being moved" -- ./vrms leave cluster
+expect 1 "web has a disk that is being moved" -- ./vrms leave host --dry-run
 define ""
 web_has instance_attributes restoring point=web@1
 expect 1 "web is half restored" -- ./vrms leave cluster
