@@ -5,10 +5,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 
+top=$(realpath "$1")
 mkdir -p html/coverage
 # Threads and killed processes leave counters that do not add up, and gcovr would stop at them.
 # It would also stop at injected_bugs.h, which defines one function in two ways.
-gcovr --root "$1" --object-directory . --exclude "$1/tests/" --exclude "$PWD/" --exclude '.*/injected_bugs\.h' \
+gcovr --root "$top" --object-directory . --exclude "$top/tests/" --exclude "$PWD/" --exclude '.*/injected_bugs\.h' \
 	--gcov-ignore-parse-errors -j "$(nproc)" \
 	--csv html/coverage/lines.csv --html-details html/coverage/index.html .
 awk -F, 'NR > 1 { sub(/\/.*/, "", $1); lines[$1] += $2; ran[$1] += $3 }

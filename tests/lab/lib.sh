@@ -257,7 +257,9 @@ count_cases() {
 # Prints the names of VRMS in the hosts' saved CIBs and in /var/lib/vrms that vrms_records(7) lacks.
 list_unknown_state() {
 	local cib name pattern patterns
-	mapfile -t patterns < <(zcat -f "${VRMS_LAB_STAGE:-}"/usr/share/man/man7/vrms_records.7* | sed -n 's/^\.It Li "\(\\&\)\?\(.*\)"$/\2/p' | grep -vxE '(\*-)?vrms[-_]\*')
+	# The rows for all names that begin with "vrms-" are left out, because they would match whatever is new.
+	mapfile -t patterns < <(zcat -f "$VRMS_LAB_STAGE"/usr/share/man/man7/vrms_records.7* |
+		sed -n 's/\\&//; s/\\-/-/g; s/^\.It Li *"\(.*\)"$/\1/p' | grep -vxE '(\*-)?vrms[-_]\*')
 	{
 		for cib in "$DIR"/nodes/*/var/lib/pacemaker/cib/cib.xml; do
 			[ ! -s "$cib" ] || "$(dirname "${BASH_SOURCE[0]}")/helpers/cib_names.py" "$cib"
