@@ -6,6 +6,7 @@
 
 #include "cli/domain/turn.h"
 #include "cluster/node_name.h"
+#include "common/clock.h"
 #include "common/local_time.h"
 #include "pacemaker/cib_edit.h"
 
@@ -85,6 +86,19 @@ void vrms_batch_turn_end(void)
 {
 	vrms_turn_end(VRMS_TURN_MOVES);
 	vrms_turn_end(VRMS_TURN_VMS);
+}
+
+bool vrms_batch_turn_tries_again(const struct vrms_relocation *steer, int rc,
+				 struct vrms_batch_stale *stale)
+{
+	int64_t timeout_ms = steer->options->common.timeout_ms ?: VRMS_PLANNING_WAIT_MS;
+
+	stale->count = rc == -ESTALE ? stale->count + 1 : 0;
+	if (stale->count == 1) {
+		stale->until_ms = steer->options->is_automatic ? 0 : vrms_now_ms() + timeout_ms;
+	}
+	return rc == -ESTALE &&
+	       (stale->count <= VRMS_PLANNING_TRIES || vrms_now_ms() < stale->until_ms);
 }
 
 const char *vrms_moves_mover(const struct vrms_cib *cib)

@@ -31,6 +31,19 @@ VRMS_MUST_CHECK int vrms_batch_turn_take_vms(const struct vrms_batch *batch,
 
 void vrms_batch_turn_end(void);
 
+/* The attempts in a row whose patch another change of the CIB has made stale. */
+struct vrms_batch_stale {
+	int count;
+	int64_t until_ms;
+};
+
+/* Counts the attempt that has ended with `rc`, and returns whether to repeat it.  A batch takes
+ * longer to prepare than the changes of most other commands, so it can lose against many of them.
+ * The balancer then gives way.  Any other command goes on for as long as it would wait for a step.
+ */
+bool vrms_batch_turn_tries_again(const struct vrms_relocation *steer, int rc,
+				 struct vrms_batch_stale *stale);
+
 /* Returns this host's name for the constraints that it writes, or NULL if no id can have it.  Only
  * root can claim a turn, so the constraints of another user have no name either. */
 const char *vrms_moves_mover(const struct vrms_cib *cib);

@@ -9,7 +9,7 @@
 #include "pacemaker/controller.h"
 #include "placement/io/import.h"
 
-enum { TRIES = 20, NAMES_SHOWN = 5 };
+enum { NAMES_SHOWN = 5 };
 
 int vrms_dry_run_begin(struct vrms_dry_run *cluster, const char *cib, struct vrms_error *error)
 {
@@ -215,7 +215,7 @@ int vrms_dry_run_steer(struct vrms_dry_run *cluster, const char *before,
 	if (is_live) {
 		const struct vrms_cib_commit commit = {vrms_dry_run_edit_moves, (void *)moves,
 						       &policy, .before = before,
-						       .tries = before != NULL ? 1 : TRIES};
+						       .tries = before != NULL ? 1 : 0};
 
 		return vrms_cib_commit(&commit, error);
 	}

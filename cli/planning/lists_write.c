@@ -192,7 +192,7 @@ int vrms_planning_refresh_lists(const struct vrms_planning_options *given, struc
 	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
 	struct vrms_planning_reader reader = {&planning, &options};
 	const struct vrms_cib_commit commit = {renew, &reader, .read = vrms_planning_reopen,
-					       .reader = &reader, .tries = 2 * VRMS_PLANNING_TRIES};
+					       .reader = &reader};
 
 	/* Like those of "vrms plan", these lists depend on the VMs' sizes and not on their measured
 	 * load. */

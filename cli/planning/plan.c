@@ -155,7 +155,6 @@ int vrms_command_plan(struct vrms_task *task)
 						       .is_dry_run = options->common.dry_run,
 						       .read = vrms_planning_reopen,
 						       .reader = &attempt.reader,
-						       .tries = VRMS_PLANNING_TRIES,
 						       .pause_ms = STALE_MS};
 
 		rc = vrms_cib_commit(&commit, task->error);

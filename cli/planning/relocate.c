@@ -455,7 +455,8 @@ static int yield_to_failover(struct course *course, struct vrms_error *error)
 static int do_moves(struct course *course, struct vrms_error *error)
 {
 	const struct vrms_relocation *steer = course->steer;
-	int stale = 0, rc;
+	struct vrms_batch_stale stale = {0};
+	int rc;
 	bool done = steer->decide == NULL;
 
 	/* A fail-over under way comes first. */
@@ -463,10 +464,9 @@ static int do_moves(struct course *course, struct vrms_error *error)
 	for (int round = 0; rc == 0 && !done && round < ROUNDS_MAX; round++) {
 		rc = vrms_task_pause(0, error); /* the last one may not have had to wait */
 		rc = rc < 0 || steer->go_on == NULL ? rc : steer->go_on(steer->context, error);
-		rc = rc < 0 || stale > 0 ? rc : take_turn(course, error);
+		rc = rc < 0 || stale.count > 0 ? rc : take_turn(course, error);
 		rc = rc < 0 ? rc : go_round(course, &done, error);
-		stale = rc == -ESTALE ? stale + 1 : 0;
-		if (rc == -ESTALE && stale <= VRMS_PLANNING_TRIES) {
+		if (vrms_batch_turn_tries_again(steer, rc, &stale)) {
 			if (steer->options->is_automatic) {
 				forget(course); /* the change may forbid the move */
 			}

@@ -12,6 +12,7 @@ export GLIBC_TUNABLES=glibc.malloc.tcache_count=60000 # a fifth of crm_simulate'
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export CIB_shadow_dir="$work" CIB="$work/cib.xml" IDLE="$work/idle" RACE="$work/race" MUTE="$work/mute" HANG="$work/hang"
+export BUSY="$work/busy"
 
 lenient_schemas "$work/schemas"
 export PCMK_schema_directory="$work/schemas"
@@ -32,6 +33,10 @@ case \$1 in
 		rm "$RACE"
 		CIB_file="$CIB" $(command -v cibadmin) --create --scope constraints --xml-text \
 			'<rsc_location id="theirs" rsc="vm1" node="n1" score="1"/>'
+	fi
+	if [ -s "$BUSY" ]; then # Others come first once for each line of that file.
+		sed -i 1d "$BUSY"
+		CIB_file="$CIB" $(command -v cibadmin) --bump
 	fi
 	CIB_file="$CIB" $(command -v cibadmin) --patch -x "$CIB.patch" &&
 		cp --backup=numbered "$CIB" "$work/written/cib" ;;
@@ -211,8 +216,10 @@ sed -i 's|<nvpair id="held"[^>]*>||' "$CIB"
 expect 0 '"state":"written"' -- "$vrms" plan --keep
 expect 0 '"state":"good"' -- "$vrms" plan --keep
 
-# Drain, twice, and back.
+# Drain, twice, and back.  The first drain loses twelve patches against other changes.
+seq 12 >"$BUSY"
 expect 0 'drain vm1: n1 -> ' 'drain vm2: n1 -> ' -- "$vrms" drain n1
+prints_nothing cat "$BUSY"
 cib_has 0 vrms-move-
 cib_has 1 'name="standby" value="on"'
 at=$(epoch)
