@@ -14,11 +14,6 @@ placement() { echo "$(vm_node vm1) $(vm_node vm2)"; }
 qemu_count() { in_node "$1" virsh -q list --name | grep -c .; } # NODE
 moves_in_journal() { in_node node1 vrms events --json | jq -s '[.[] | select(.event == "balance" and .state == "moved")] | length'; }
 journal_has() { in_node node1 vrms events | matches "$1"; } # PATTERN
-start_vrmsd_again() { # NODE
-	wait_until 60 "vrmsd of $1 has ended" has_no_process "$1" -x vrmsd
-	# shellcheck disable=SC2016 # the host's shell expands it
-	in_node "$1" sh -c 'PATH=/srv/race:$PATH setsid vrmsd -c /etc/corosync/vrmsd.conf </dev/null >/dev/null 2>&1 &'
-}
 
 # While backup.xml exists, a backup of vm2 begins just before vrmsd's jobs patch the CIB.
 install_race() {
@@ -50,7 +45,7 @@ set_up() {
 	install_race
 	in_node node1 sh -c 'echo "plan_interval = 5s" >>/etc/corosync/vrmsd.conf'
 	in_node node1 pkill -TERM -o -x vrmsd
-	start_vrmsd_again node1
+	start_vrmsd_again node1 /srv/race
 	spin_on_node1 vm1 vm2
 	in_node node1 vrms vm edit vm1 --balance no
 	same placement "node1 node1" "$(placement)"
@@ -122,7 +117,7 @@ are_measured() { balancer --history | awk -F, '$1 ~ /^vm[3-8]$/ && $NF > 0 { cou
 several_vms_move() {
 	balancer --pause 1h
 	in_node node1 cibadmin --delete-all --force --xpath "//rsc_location[starts-with(@id,'vrms-move-')]"
-	start_vrmsd_again node1
+	start_vrmsd_again node1 /srv/race
 	in_node node1 crm_attribute --name migration-limit --update 2
 	in_node node1 vrms vm edit vm2 --balance no
 	spin_on_node1 vm{3..8}

@@ -348,6 +348,14 @@ opinions() {
 }
 has_more_opinions() { [ "$(opinions "${@:2}")" -gt "$1" ]; } # COUNT STATE [HOST]
 
+# The jobs of the new vrmsd look for their programs in the directory first.
+start_vrmsd_again() { # HOST [DIRECTORY]
+	wait_until 60 "vrmsd of $1 has ended" has_no_process "$1" -x vrmsd
+	# shellcheck disable=SC2016 # The host's shell expands it.
+	in_node "$1" sh -c 'PATH=${0:+$0:}$PATH setsid vrmsd -c /etc/corosync/vrmsd.conf </dev/null >/dev/null 2>&1 &' "${2:-}"
+	wait_until 60 "vrmsd of $1 answers" in_node "$1" vrms tune status
+}
+
 # Returns when READER's CIB has the changes that WRITER has made, because the query follows them through the ring.
 await_copy() { in_node "$1" cibadmin --query --node "$2" --no-children >/dev/null; } # WRITER READER
 

@@ -107,10 +107,6 @@ stop_daemon() { # HOST
 	in_node "$1" pkill -TERM -o -x vrmsd
 	wait_until 60 "vrmsd of $1 has ended" has_no_process "$1" -x vrmsd
 }
-start_daemon() { # HOST
-	in_node "$1" sh -c 'setsid vrmsd -c /etc/corosync/vrmsd.conf </dev/null >/dev/null 2>&1 &'
-	wait_until 60 "vrmsd of $1 answers" in_node "$1" vrms tune status
-}
 a_slow_answer_ends_no_turn() {
 	local host
 	hold_turn slow idle2
@@ -126,7 +122,7 @@ a_slow_answer_ends_no_turn() {
 	for host in node2 node1; do
 		stop_daemon "$host"
 		sleep 5
-		start_daemon "$host"
+		start_vrmsd_again "$host"
 	done
 	says patient 'waiting for vrmsd on node2'
 	touch "$SAN/slow.released"
@@ -148,7 +144,7 @@ a_returning_host_bars_no_move() {
 		until [ -e /srv/mover.released ]; do sleep 0.2; done'
 	begin mover node2 vm migrate run1 node2
 	wait_until 60 "the migration has its turn" test -e "$SAN/mover.holds"
-	start_daemon node3
+	start_vrmsd_again node3
 	sleep 2 # vrmsd joins the others meanwhile.
 	touch "$SAN/mover.released"
 	succeeds mover
