@@ -23,7 +23,7 @@
  * listed here. */
 static const char *const unrecorded[] = {
     "vrms @(status|top|report|failovers|events|explain|metrics|doctor explain|tune status) *",
-    "vrms @(node|vm|storage|notify|san) @(list|show|console|export|snapshots|points|log) *",
+    "vrms @(node|vm|storage|notify|san) @(list|show|choices|console|export|snapshots|points|log) *",
     "vrms @(plan|doctor) @(|--*)",
     "vrms-backup @(list|show|diff|files|extract|export|verify|check|status|sheet|stats) *",
     "vrms-backup schedule @(run|next) *",

@@ -77,13 +77,17 @@ static struct vrms_reply *ask_program(const struct vrms_question *question, cons
 	return vrms_replies_unpack(replies, host, question->name, body);
 }
 
+struct vrms_format vrms_gather_ssh_line(void)
+{
+	return vrms_format("exec %s \"$@\"", vrms_getenv("VRMS_SSH", VRMS_GATHER_SSH));
+}
+
 static void ask_over_ssh(const struct vrms_question *question, struct vrms_replies *replies)
 {
-	char *line VRMS_CLEANUP(vrms_freep) =
-	    vrms_xasprintf("exec %s \"$@\"", vrms_getenv("VRMS_SSH", VRMS_GATHER_SSH));
+	const struct vrms_format line = vrms_gather_ssh_line();
 	char *command VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("vrms answer %s", question->name);
 	const struct vrms_child_spec spec = {
-	    .argv = VRMS_ARGV("sh", "-c", line, "sh", question->host, command)};
+	    .argv = VRMS_ARGV("sh", "-c", line.text, "sh", question->host, command)};
 	struct vrms_reply *reply = ask_program(question, question->host, spec, replies);
 
 	reply->is_self = false;

@@ -12,12 +12,16 @@
 
 #include "cluster/node_name.h"
 #include "cluster/reply.h"
+#include "common/format.h"
 
 #define VRMS_GATHER_TOO_OLD "its VRMS is too old: upgrade it first"
 
 /* The command that logs in to another host, unless the variable VRMS_SSH names another one. */
 #define VRMS_GATHER_SSH \
 	"ssh -o BatchMode=yes -o ConnectTimeout=10 -o ServerAliveInterval=10 -l root"
+
+/* Returns the script for "sh -c SCRIPT sh HOST COMMAND", which runs the command on that host. */
+struct vrms_format vrms_gather_ssh_line(void);
 
 /* The beginning of a command line that runs vrms outside vrmsd's systemd unit. */
 #define VRMS_UNCONFINED_VRMS                                                                     \

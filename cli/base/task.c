@@ -221,6 +221,9 @@ int vrms_task_confirm(struct vrms_task *task, const char *format, ...)
 	const char *warning = vrms_task_adopt(task, format_text(format, values));
 
 	va_end(values);
+	if (task->options.dry_run) {
+		vrms_task_report(task, "questions", vrms_json_message("%s", warning));
+	}
 	if (task->options.yes || task->options.dry_run || task->is_undoing) {
 		return 0;
 	}

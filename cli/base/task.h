@@ -155,7 +155,8 @@ void vrms_task_report(struct vrms_task *task, const char *key, json_t *entry);
 void vrms_task_progress(struct vrms_task *task, const char *format, ...) VRMS_PRINTF(2, 3);
 
 /* Shows the warning and asks whether to go on.  Returns 0, or -ECANCELED when the answer is no or
- * when there is neither a terminal nor --yes. */
+ * when there is neither a terminal nor --yes.  A dry run only adds it to the report's "questions".
+ */
 VRMS_MUST_CHECK int vrms_task_confirm(struct vrms_task *task, const char *format, ...)
     VRMS_PRINTF(2, 3);
 /* Asks whether to carry out a plan that has been printed.  Returns the same, but asks in spite of

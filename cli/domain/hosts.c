@@ -6,8 +6,8 @@
 #include "common/word_list.h"
 
 /* A command may end without the answer to these requests (cli/domain/requests.c). */
-#define READING_VERBS                                                       \
-	"compare connect domains drift fit inventory job look model ready " \
+#define READING_VERBS                                                                         \
+	"addresses choices compare connect domains drift fit inventory job look model ready " \
 	"setting-params state users written"
 
 const char *vrms_hosts_here(struct vrms_task *task)

@@ -52,7 +52,8 @@ struct vrms_vm_options {
 	/* Each of these belongs to one of the other commands. */
 	const char *trash, *ova;
 	int64_t for_ms;
-	bool failed, cold, serial, vnc, show_cmd, no_save, links_up, keep_disks, delete_disks, wipe;
+	bool failed, with_addresses, cold, serial, vnc, stdio, show_cmd;
+	bool no_save, links_up, keep_disks, delete_disks, wipe;
 };
 
 /* Returns the task's options for VMs.  Other commands, such as "vrms drain", use some steps of

@@ -366,7 +366,7 @@ static int end_waiting(struct vrms_request_call *call)
 }
 
 /* With MAYBE_LIBVIRT the connection is NULL when libvirt does not answer. */
-enum need { HOST, MAYBE_LIBVIRT, LIBVIRT, ANY_DOMAIN, DOMAIN };
+enum need { HOST, HOST_AND_LIBVIRT, MAYBE_LIBVIRT, LIBVIRT, ANY_DOMAIN, DOMAIN };
 
 /* The answer to a request about a domain also has the domain's "state" after the request, and an
  * "illness" if the domain has failed or lacks space.  cluster/gather_vm.c lists the verbs that may
@@ -391,6 +391,8 @@ static const struct handler {
     {"domains", LIBVIRT, list_domains},
     {"fit", LIBVIRT, vrms_request_fit},
     {"model", LIBVIRT, vrms_request_model},
+    {"choices", HOST_AND_LIBVIRT, vrms_request_choices},
+    {"addresses", LIBVIRT, vrms_request_addresses},
     {"define", LIBVIRT, define},
     {"state", ANY_DOMAIN, report_uuid},
     {"look", DOMAIN, inspect},
@@ -413,11 +415,10 @@ static const struct handler {
 
 static int open_libvirt(enum need need, struct vrms_request_call *call)
 {
+	if ((need == HOST || need == HOST_AND_LIBVIRT) && vrms_field_true(call->request, "afar")) {
+		return vrms_error_set(call->error, -ENOTCONN, "no vrmsd answers for that host");
+	}
 	if (need == HOST) {
-		if (vrms_field_true(call->request, "afar")) {
-			return vrms_error_set(call->error, -ENOTCONN,
-					      "no vrmsd answers for that host");
-		}
 		return 0;
 	}
 	call->connection =

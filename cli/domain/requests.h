@@ -53,6 +53,19 @@ vrms_gather_answer_fn vrms_requests_answer;
  * "invalid". */
 int vrms_request_fit(struct vrms_request_call *call);
 
+/* Returns a new string with such an identity, or NULL if the path is not on a local file system. */
+json_t *vrms_request_local_identity(const char *path);
+
+/* Answers with the objects "groups", "directories" and "networks", whose keys are what --to and
+ * --net take.  The directories are those of the request's "directories" that exist here, the file
+ * systems that hold them, and all shared file systems.  A local one has its identity as its value.
+ */
+int vrms_request_choices(struct vrms_request_call *call);
+
+/* Answers with "addresses", which has an array of IP addresses for each running domain.  They come
+ * from the guest agent, or else from the host's ARP table. */
+int vrms_request_addresses(struct vrms_request_call *call);
+
 /* Does to the running domain what the virsh command in "verb" does with "value", which is a
  * device's XML or a count.  It maps the volumes of a new disk first.  If the domain cannot take the
  * change while it runs, the request succeeds with the reason in "unable".  A host that knows these

@@ -51,20 +51,29 @@ static bool is_carried(const char *xml, const struct vrms_item *item)
 			    &(struct vrms_error){""}) == 0;
 }
 
-static void note_if_local(struct vrms_request_call *call, const struct vrms_item *item)
+json_t *vrms_request_local_identity(const char *path)
 {
 	char there[PATH_MAX], boot[VRMS_BOOT_ID_BYTES] = "";
 	struct stat status = {0};
 
-	if (item->use != VRMS_USE_WRITE || !vrms_path_is_local(item->name)) {
+	if (!vrms_path_is_local(path)) {
+		return NULL;
+	}
+	vrms_path_find_existing(path, there, &status);
+	unsigned int salt = vrms_host_boot_id(boot, NULL) < 0 ? vrms_entropy() : 0;
+
+	return vrms_json_message("%.36s %x %jx %jx", boot, salt, (uintmax_t)status.st_dev,
+				 (uintmax_t)status.st_ino);
+}
+
+static void note_if_local(struct vrms_request_call *call, const struct vrms_item *item)
+{
+	json_auto_t *identity =
+	    item->use == VRMS_USE_WRITE ? vrms_request_local_identity(item->name) : NULL;
+
+	if (identity == NULL) {
 		return;
 	}
-	vrms_path_find_existing(item->name, there, &status);
-	unsigned int salt = vrms_host_boot_id(boot, NULL) < 0 ? vrms_entropy() : 0;
-	json_auto_t *identity =
-	    vrms_json_message("%.36s %x %jx %jx", boot, salt, (uintmax_t)status.st_dev,
-			      (uintmax_t)status.st_ino);
-
 	if (item->kind == VRMS_ITEM_DISK || item->kind == VRMS_ITEM_DATA_FILE) {
 		json_object_set(json_object_get(call->answer, "unshared"), item->name, identity);
 	} else if (item->kind == VRMS_ITEM_NVRAM || item->kind == VRMS_ITEM_TPM_STATE) {

@@ -45,8 +45,7 @@ static int run_script(struct vrms_change *change, const char *server, const char
 	const char *name =
 	    vrms_task_quote(task, vrms_field_text(change->conf, "totem.cluster_name"));
 	const char *text = vrms_task_text(task, "set -e; echo; name=%s; %s", name, script);
-	const char *login =
-	    vrms_task_text(task, "exec %s \"$@\"", vrms_getenv("VRMS_SSH", VRMS_GATHER_SSH));
+	const char *login = vrms_task_text(task, "%s", vrms_gather_ssh_line().text);
 	const struct vrms_child_spec spec = {.argv = server == NULL ? VRMS_ARGV("sh", "-c", text)
 								    : VRMS_ARGV("sh", "-c", login,
 										"sh", server, text),

@@ -42,12 +42,17 @@ vrms_task_work vrms_work_list, vrms_work_migrate, vrms_work_console, vrms_work_e
     vrms_work_remove, vrms_work_sync, vrms_work_firmware_state;
 vrms_task_work vrms_work_show, vrms_work_log;  /* show.c */
 vrms_task_work vrms_work_add, vrms_work_clone; /* add.c */
-vrms_task_work vrms_work_apply, vrms_work_rename;
+vrms_task_work vrms_work_choices, vrms_work_apply, vrms_work_rename;
 vrms_task_work vrms_command_compare_definitions, vrms_command_take_up_edits;
 vrms_task_work vrms_work_backup, vrms_work_export, vrms_work_move_disk;
 vrms_task_work vrms_work_import; /* cli/import/import.c */
 vrms_task_work vrms_work_snapshot, vrms_work_snapshots, vrms_work_points, vrms_work_remove_snapshot;
 vrms_task_work vrms_work_restore;
+
+/* console_relay.c.  The first connects standard input and output to the screen of a running VM. For
+ * a VM on another host it replaces this process by ssh, which runs the second there. */
+VRMS_MUST_CHECK int vrms_console_relay(struct vrms_task *task, const struct vrms_managed_vm *vm);
+vrms_command_run vrms_command_relay_screen;
 
 /* Returns a new array with the paths that --disk names, for a command's turn. */
 json_t *vrms_add_named_disks(struct vrms_task *task);

@@ -53,12 +53,17 @@ static int follow(struct vrms_task *task, struct vrms_managed_vm *vm)
 
 int vrms_work_console(struct vrms_task *task)
 {
+	const struct vrms_vm_options *options = vrms_vm_options(task);
 	struct vrms_managed_vm *vm = NULL;
 	const char *argv[VRMS_HOSTS_ARGS_MAX];
 
-	if (vrms_vm_options(task)->vnc && vrms_vm_options(task)->serial) {
+	if (options->vnc && options->serial) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "--serial and --vnc exclude each other");
+	}
+	if (options->stdio && (!options->vnc || options->show_cmd || task->options.json)) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "--stdio needs --vnc, without --show-cmd and --json");
 	}
 	int rc = vrms_managed_vm_open(task, &vm);
 
@@ -69,11 +74,11 @@ int vrms_work_console(struct vrms_task *task)
 		return vrms_error_set(task->error, -ESRCH,
 				      "%s does not run; \"vrms vm show\" says why", vm->name);
 	}
-	if (vrms_vm_options(task)->vnc) {
-		return print_viewer(task, vm);
+	if (options->vnc) {
+		return options->stdio ? vrms_console_relay(task, vm) : print_viewer(task, vm);
 	}
 	while ((rc = vrms_hosts_virsh(task, vm, "console", argv)) > 0) {
-		if (vrms_vm_options(task)->show_cmd || task->options.json) {
+		if (options->show_cmd || task->options.json) {
 			vrms_task_print_command(task, argv);
 			return 0;
 		}

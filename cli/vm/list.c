@@ -13,7 +13,7 @@
 #include "common/interrupt.h"
 #include "common/units.h"
 
-enum { BACKUPS_MS = 2000, NAMES_SHOWN = 2 };
+enum { BACKUPS_MS = 2000, ADDRESSES_MS = 15000, NAMES_SHOWN = 2 };
 
 static bool is_wanted(const struct vrms_task *task, const struct vrms_status_vm *vm)
 {
@@ -41,6 +41,7 @@ static void add_row(struct vrms_task *task, struct vrms_columns *table, const js
 		    bool knows_backups)
 {
 	const json_t *awaited = json_object_get(vm, "waits_for");
+	const json_t *addresses = json_object_get(vm, "addresses");
 	const char *state = vrms_field_text(vm, "state");
 	long long mib = vrms_field_int(vm, "memory_bytes") >> 20, cpus = vrms_field_int(vm, "cpus");
 
@@ -48,15 +49,22 @@ static void add_row(struct vrms_task *task, struct vrms_columns *table, const js
 		state = vrms_task_text(task, "waiting for %s",
 				       vrms_format_list(awaited, NAMES_SHOWN).text);
 	}
-	vrms_columns_add(table, vrms_field_text(vm, "name"), state,
-			 json_string_value(json_object_get(vm, "host")) ?: "-",
-			 age(task, vrms_field_int(vm, "since_s")),
-			 mib == 0          ? "-"
-			 : mib % 1024 == 0 ? vrms_task_text(task, "%lld GiB", mib / 1024)
-					   : vrms_task_text(task, "%lld MiB", mib),
-			 cpus == 0 ? "-" : vrms_task_text(task, "%lld", cpus),
-			 knows_backups ? age(task, vrms_field_int(vm, "backup_s")) : "?",
-			 vrms_screen_next_host(vm));
+	const char *const cells[] = {
+	    vrms_field_text(vm, "name"),
+	    state,
+	    json_string_value(json_object_get(vm, "host")) ?: "-",
+	    age(task, vrms_field_int(vm, "since_s")),
+	    mib == 0          ? "-"
+	    : mib % 1024 == 0 ? vrms_task_text(task, "%lld GiB", mib / 1024)
+			      : vrms_task_text(task, "%lld MiB", mib),
+	    cpus == 0 ? "-" : vrms_task_text(task, "%lld", cpus),
+	    knows_backups ? age(task, vrms_field_int(vm, "backup_s")) : "?",
+	    vrms_screen_next_host(vm),
+	    json_array_size(addresses) == 0
+		? "-"
+		: vrms_task_text(task, "%s", vrms_format_list(addresses, NAMES_SHOWN).text)};
+
+	vrms_columns_add_row(table, cells, VRMS_COUNT_OF(cells) - (addresses == NULL));
 	vrms_columns_style(table, vrms_screen_vm_style(vm));
 }
 
@@ -80,6 +88,22 @@ static json_t *read_backups(json_t *given)
 		json_object_set(times, vrms_field_text(row, "vm"), json_object_get(row, "last_s"));
 	}
 	return rc == 0 || rc == -ENOENT ? VRMS_TAKE(times) : vrms_json_message("%s", error.text);
+}
+
+/* Returns {host: {VM: [address]}}, or NULL without --addresses. */
+static json_t *read_addresses(struct vrms_task *task)
+{
+	if (!vrms_vm_options(task)->with_addresses) {
+		return NULL;
+	}
+	const struct vrms_replies replies = vrms_hosts_ask_all(
+	    task, NULL, json_pack("{ss si}", "verb", "addresses", "timeout_ms", ADDRESSES_MS));
+	json_t *hosts = vrms_task_own(task, json_object());
+
+	VRMS_EACH_REPLY (reply, &replies) {
+		json_object_set(hosts, reply->host, json_object_get(reply->answer, "addresses"));
+	}
+	return hosts;
 }
 
 static int read_overview(struct vrms_task *task, struct vrms_overview *overview,
@@ -110,6 +134,8 @@ static int read_overview(struct vrms_task *task, struct vrms_overview *overview,
 
 int vrms_work_list(struct vrms_task *task)
 {
+	static const char *const titles[] = {"vm",   "state",  "host",      "since",    "memory",
+					     "cpus", "backup", "next host", "addresses"};
 	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
 	struct vrms_columns table VRMS_CLEANUP(vrms_columns_done) = {0};
 	json_auto_t *backups = NULL;
@@ -131,14 +157,21 @@ int vrms_work_list(struct vrms_task *task)
 	}
 	json_object_update_new(task->report,
 			       json_pack("{s[] sO}", "vms", "silent", overview.silent));
-	vrms_columns_add(&table, "vm", "state", "host", "since", "memory", "cpus", "backup",
-			 "next host");
+	const json_t *addresses = read_addresses(task);
+
+	vrms_columns_add_row(&table, titles, VRMS_COUNT_OF(titles) - (addresses == NULL));
 	VRMS_EACH_VM_ROW (vm, &overview) {
 		if (is_wanted(task, vm)) {
 			json_t *row = vrms_rows_vm_json(&overview, vm);
 
 			json_object_set(row, "backup_s",
 					json_object_get(backups, vm->name) ?: json_null());
+			if (addresses != NULL) {
+				json_object_set_new(
+				    row, "addresses",
+				    json_incref(vrms_field_inner(addresses, vm->host, vm->name))
+					?: json_array());
+			}
 			add_row(task, &table, row, json_is_object(backups));
 			vrms_task_report(task, "vms", row);
 		}

@@ -20,7 +20,8 @@ vrms_SOURCES += \
 	cli/domain/commit.c cli/domain/commit.h \
 	cli/vm/preview.c cli/vm/preview.h \
 	cli/vm/config_file.c cli/vm/config_file.h \
-	cli/vm/console.c \
+	cli/vm/choices.c \
+	cli/vm/console.c cli/vm/console_relay.c \
 	cli/vm/disks.c cli/vm/disks.h \
 	cli/vm/disks_lvm.c cli/vm/disks_lvm.h \
 	cli/vm/disks_check.c \
@@ -69,7 +70,7 @@ vrms_SOURCES += \
 	cli/domain/readiness.c cli/domain/readiness.h \
 	cli/domain/requests.c cli/domain/requests.h \
 	cli/domain/requests_fit.c cli/domain/writers.c cli/domain/writers.h \
-	cli/domain/requests_plug.c \
+	cli/domain/requests_addresses.c cli/domain/requests_choices.c cli/domain/requests_plug.c \
 	cli/vm/users.c cli/vm/users.h \
 	cli/vm/commands.h
 vrms_LDADD += agents/libvrms-vm.a $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(BACKUP_LIBS) $(CLI_VM_LIBS)

@@ -234,9 +234,12 @@ static int run_step(struct vrms_task *task, const char *command, const char *nam
 		    const char *option)
 {
 	const char *connect = vrms_vm_options(task)->connect;
-	const char *argv[8] = {"vrms", "vm", command};
+	const char *argv[9] = {"vrms", "vm", command};
 	size_t count = 3;
 
+	if (task->options.yes) {
+		argv[count++] = "--yes";
+	}
 	if (option != NULL) {
 		argv[count++] = option;
 	}

@@ -25,6 +25,13 @@ static const char *const headings[] = {"why",        "failures",    "size",     
 
 #define ITEM(task, key, ...) vrms_task_report(task, key, vrms_json_message(__VA_ARGS__))
 
+static const char *source_of(const xmlNode *card)
+{
+	const xmlNode *source = vrms_xml_child(card, "source");
+
+	return vrms_xml_get(source, vrms_xml_get(card, "type") ?: "?") ?: vrms_xml_get(source, "dev") ?: "";
+}
+
 static void show_devices(struct vrms_task *task, const struct vrms_xml_edit *definition)
 {
 	ITEM(task, "size", "%llu MiB, cpus: %lld", (unsigned long long)definition->memory_mib,
@@ -41,11 +48,35 @@ static void show_devices(struct vrms_task *task, const struct vrms_xml_edit *def
 		const char *type = vrms_xml_get(at, "type") ?: "?";
 
 		if (vrms_xml_is_named(at, "interface")) {
-			ITEM(task, "networks", "%s %s %s", vrms_xml_get(vrms_xml_child(at, "mac"), "address") ?: "-", type, vrms_xml_get(source, type) ?: vrms_xml_get(source, "dev") ?: "");
+			ITEM(task, "networks", "%s %s %s",
+			     vrms_xml_get(vrms_xml_child(at, "mac"), "address") ?: "-", type,
+			     source_of(at));
 		} else if (vrms_xml_is_named(at, "serial") || vrms_xml_is_named(at, "graphics")) {
 			ITEM(task, "consoles", "%s %s %s", at->name, type, vrms_xml_get(source, "path") ?: vrms_xml_get(at, "port") ?: "");
 		}
 	}
+}
+
+/* Gives programs the sizes and the devices under the names that "vrms vm edit" takes. */
+static void report_hardware(struct vrms_task *task, const struct vrms_xml_edit *definition)
+{
+	json_t *hardware =
+	    json_pack("{sI sI s[] s[]}", "memory_bytes", (json_int_t)(definition->memory_mib << 20),
+		      "cpus", (json_int_t)definition->cpu_count, "disks", "cards");
+
+	VRMS_EACH_IN (drive, definition->domain->drives, definition->domain->drive_count) {
+		vrms_field_push(hardware, "disks",
+				json_pack("{ss ss sb}", "target", drive->target, "path",
+					  drive->path, "removable",
+					  drive->device == VRMS_DRIVE_REMOVABLE));
+	}
+	VRMS_XML_FOR_EACH (card, definition->devices, "interface") {
+		vrms_field_push(hardware, "cards",
+				json_pack("{ss ss}", "mac",
+					  vrms_xml_get(vrms_xml_child(card, "mac"), "address"),
+					  "source", source_of(card)));
+	}
+	json_object_set_new(task->report, "hardware", hardware);
 }
 
 /* Pacemaker does not monitor a VM in maintenance, so the CIB keeps saying that it runs. */
@@ -106,6 +137,7 @@ static void show_domain(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 	if (has_live || has_next) {
 		show_devices(task, has_live ? &live : &next);
+		report_hardware(task, has_next ? &next : &live);
 	}
 	const struct vrms_unfinished work = vrms_unfinished_find(task, vm, &next);
 
@@ -201,6 +233,7 @@ static void show_resource(struct vrms_task *task, const struct vrms_managed_vm *
 		ITEM(task, "backup", "policy: its section in backup.conf");
 	} else if (policy != NULL) {
 		ITEM(task, "backup", "policy: %s", policy);
+		vrms_field_set_text(task->report, "backup_policy", policy);
 	}
 }
 

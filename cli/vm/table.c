@@ -43,6 +43,8 @@ static const struct vrms_param options[] = {
     {"all", FLAG(all), .shortdesc = "act on every VM"},
     {"on", TEXT(on, "HOST"), .shortdesc = "take only the VMs that run on this host"},
     {"failed", FLAG(failed), .shortdesc = "list only the VMs that should run and do not"},
+    {"addresses", FLAG(with_addresses), .later = true,
+     .shortdesc = "also list the guests' IP addresses, where they are known"},
     {"force", FLAG(force), .shortdesc = "skip a check or a clean shutdown, at your own risk"},
     {"for", TIME(for_ms), .minimum = 1000, .maximum = 365 * DAY_MS,
      .shortdesc = "let Pacemaker start the VM again after this time, such as 2h"},
@@ -50,6 +52,8 @@ static const struct vrms_param options[] = {
     {"serial", FLAG(serial), .shortdesc = "attach to the serial console (default)"},
     {"vnc", FLAG(vnc),
      .shortdesc = "print the command that opens the VM's screen from your desktop"},
+    {"stdio", FLAG(stdio), .later = true,
+     .shortdesc = "connect standard input and output to the screen's VNC server"},
     {"show-cmd", FLAG(show_cmd), .shortdesc = "only print the command"},
     {"running", FLAG(running),
      .shortdesc = "clone a running VM, from a restore point that is made now"},
@@ -277,7 +281,7 @@ static const struct vrms_command commands[] = {
     /* This is the earlier name of restore. */
     {"revert", "VM [POINT]", .details = "This is another name for \"vrms vm restore\".",
      TAKES(RESTORES), .run = run, .work = vrms_work_restore},
-    ROW(list, "[PATTERN]", "on failed" POINTS, "list the VMs of all hosts", NULL,
+    ROW(list, "[PATTERN]", "on failed addresses" POINTS, "list the VMs of all hosts", NULL,
 	"vrms vm list --on kvm1 'web*'"),
     ROW(show, "VM", POINTS, "show one VM in full, and why it does not run", NULL,
 	"vrms vm show web1"),
@@ -291,12 +295,15 @@ static const struct vrms_command commands[] = {
 	"By default the planner chooses the host. Ctrl-C leaves the VM where it was. With "
 	"--force the command neither checks the hosts first nor waits for a running backup.",
 	"vrms vm migrate web1 kvm2"),
-    ROW(console, "VM", "serial vnc show-cmd", "open a VM's serial console or screen, on any host",
+    ROW(console, "VM", "serial vnc stdio show-cmd",
+	"open a VM's serial console or screen, on any host",
 	NULL, "vrms vm console web1 --vnc"),
     ROW(pause, "[VM]...", "all on" ASKS, "pause the processors of VMs", NULL,
 	"vrms vm pause web1"),
     ROW(resume, "[VM]...", "all on" ASKS, "resume paused or sleeping VMs", NULL,
 	"vrms vm resume web1"),
+    ROW(choices, "", "", "list the storage, the networks and the images that all hosts have", NULL,
+	"vrms vm choices"),
     ROW(add, "FILE.xml|NAME", "memory cpus disk net iso os virt-type no-watchdog "
 	"no-agent no-start config-folder no-wait" RESOURCE WAITS " + firmware tpm" SEED,
 	"create a VM with its disks, its definition and its resource",
@@ -395,8 +402,8 @@ const struct vrms_command *vrms_vm_rows(void)
 	static const struct vrms_command_group groups[] = {
 	    {"Look at VMs", "list show log console"},
 	    {"Run VMs", "start stop restart migrate pause resume"},
-	    {"Create, change and remove VMs",
-	     "add import export clone edit apply rename move-disk sync firmware-state remove"},
+	    {"Create, change and remove VMs", "choices add import export clone edit apply rename "
+					      "move-disk sync firmware-state remove"},
 	    {"Restore points", "backup points restore snapshot snapshots remove-snapshot"},
 	    {NULL},
 	};
@@ -411,6 +418,7 @@ const struct vrms_command *vrms_vm_rows(void)
 	    {"compare-definitions", "", VRMS_PLAIN_TASK(vrms_command_compare_definitions)},
 	    {"take-up-edits", "", VRMS_PLAIN_TASK(vrms_command_take_up_edits)},
 	    {"find-domain", "NAME UUID|any [URI]", .run = vrms_command_find_domain},
+	    {"relay-screen", "NAME [URI]", .run = vrms_command_relay_screen},
 	    {NULL},
 	};
 

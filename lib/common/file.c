@@ -85,7 +85,7 @@ int vrms_file_read(const char *path, size_t size_max, char **ret_text, size_t *r
 	return 0;
 }
 
-static int write_all(int fd, const char *data, size_t size)
+int vrms_file_write_all(int fd, const char *data, size_t size)
 {
 	while (size > 0) {
 		ssize_t put = TEMP_FAILURE_RETRY(write(fd, data, size));
@@ -102,7 +102,7 @@ static int write_all(int fd, const char *data, size_t size)
 /* Fills the temporary file and makes sure that it is on the disk. */
 static int fill(int fd, const void *data, size_t size, mode_t mode)
 {
-	int rc = write_all(fd, data, size);
+	int rc = vrms_file_write_all(fd, data, size);
 
 	if (rc < 0) {
 		return rc;
@@ -140,7 +140,7 @@ static bool is_special(const char *path)
 static int write_special(const char *path, const void *data, size_t size, struct vrms_error *error)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_WRONLY | O_NOCTTY | O_CLOEXEC);
-	int rc = fd < 0 ? -errno : write_all(fd, data, size);
+	int rc = fd < 0 ? -errno : vrms_file_write_all(fd, data, size);
 
 	return rc < 0 ? vrms_error_errno(error, rc, "%s", path) : 0;
 }
@@ -153,7 +153,8 @@ int vrms_file_write(const char *path, const void *data, size_t size, mode_t mode
 	/* These are links, which must not be replaced when they lead to a regular file. */
 	if (is_output || strcmp(path, "/dev/stderr") == 0) {
 		FILE *stream = is_output ? stdout : stderr;
-		int rc = fflush(stream) != 0 ? -errno : write_all(fileno(stream), data, size);
+		int rc =
+		    fflush(stream) != 0 ? -errno : vrms_file_write_all(fileno(stream), data, size);
 
 		return rc < 0
 			   ? vrms_error_errno(error, rc, "%s", is_output ? "standard output" : path)

@@ -26,6 +26,9 @@ VRMS_MUST_CHECK int vrms_file_read(const char *path, size_t size_max, char **ret
  * the caller frees, or NULL. */
 char *vrms_file_load(size_t size_max, const char *format, ...) VRMS_PRINTF(2, 3);
 
+/* Writes all bytes to a descriptor that blocks.  Returns 0 or a negative errno. */
+VRMS_MUST_CHECK int vrms_file_write_all(int fd, const char *data, size_t size);
+
 /* Lists the paths that match the formatted pattern, with the flags of glob(3).  A failure is not
  * told from a lack of matches.  The caller releases the list with globfree(). */
 glob_t vrms_glob(int flags, const char *format, ...) VRMS_PRINTF(2, 3);

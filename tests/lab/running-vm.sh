@@ -62,6 +62,12 @@ guest_sees_devices() {
 	lacks "in the definition" vrms_report vm show db1
 }
 
+agent_names_the_addresses() {
+	in_guest db1 'set -- /sys/class/net/en*; ip link set "${1##*/}" up && ip address add 192.0.2.9/24 dev "${1##*/}" &&
+		ip address add 198.51.100.9/32 dev lo'
+	same "the addresses" '["192.0.2.9"]' "$(vrms vm list db1 --addresses --json | jq -c '.vms[0].addresses')"
+}
+
 migrates_and_is_backed_up() {
 	local boot
 	boot=$(in_guest db1 'cat /www/index.html')
@@ -219,6 +225,7 @@ run_case interrupted_removal "a removal that is killed after the unplugging is f
 run_case no_room "a growth that would move the VM is refused without --yes"
 run_case beside_jobs "a change waits for a backup, and is not lost in a migration"
 run_case guest_sees_devices "a guest on a remote host sees a plugged volume, card, CD, processor and memory"
+run_case agent_names_the_addresses "the list has the addresses of the guest's cards, and not those of its loopback"
 run_case migrates_and_is_backed_up "the changed VM migrates, and its backup has the new disk"
 run_case names_outlast_a_power_cut "the guest has all under the same names after a power cut"
 run_case guest_releases_devices "a volume and a card are removed, and the CD is ejected"
