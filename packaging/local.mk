@@ -16,7 +16,7 @@ $(systemdsystemunit_DATA): %: %.in Makefile
 nodist_example_DATA = quorum/vrmsd.conf.example
 dist_example_DATA   = backup/backup.conf.example cli/maintenance/nut.conf.example
 
-install-data-local: install-confdir install-manual install-site-link
+install-data-local: install-confdir install-manual install-novnc install-site-link
 install-confdir:
 	$(MKDIR_P) "$(DESTDIR)$(vrmsconfdir)"
 
@@ -26,7 +26,7 @@ SITE_LINK_DIR = $(DESTDIR)$(systemdsystemunitdir)/pacemaker.service.wants
 install-site-link:
 	test -z "$(systemdsystemunitdir)" || \
 		{ $(MKDIR_P) "$(SITE_LINK_DIR)" && ln -sf ../vrms-site.service "$(SITE_LINK_DIR)/"; }
-uninstall-local: uninstall-site-link
+uninstall-local: uninstall-novnc uninstall-site-link
 uninstall-site-link:
 	rm -f "$(SITE_LINK_DIR)/vrms-site.service"
 

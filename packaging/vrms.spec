@@ -58,7 +58,7 @@ The simulator replays failures through the decision code of the daemon.
 %package -n cockpit-vrms
 Summary:        Page of VRMS for Cockpit
 BuildArch:      noarch
-Requires:       cockpit-bridge >= 287, vrms >= %{version}
+Requires:       cockpit-bridge >= 287, /usr/bin/script, vrms >= %{version}
 
 %description -n cockpit-vrms
 The page shows the cluster's health, and starts, stops and migrates VMs.

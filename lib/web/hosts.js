@@ -30,13 +30,18 @@ function chooseVictim(host) {
 const HOST_STATES = new Map([["drained", "drained, takes no VMs"], ["waiting", "waits for its storage"],
 	["ill", "unhealthy"], ["maintenance", "in maintenance"], ["unknown", "state not known"]]);
 
+/* Returns the problem of the status that says what the host lacks, and what happens to its VMs. */
+const sicknessOf = host => page.status.problems.find(one => ["host.sick", "host.recovering"].includes(one.id) && one.names.includes(host.name));
+
 function tellHost(host) {
-	const loss = host.if_lost;
+	const loss = host.if_lost, sickness = sicknessOf(host);
 
 	if (host.state === "lost")
 		return marked("error", "lost, not fenced yet");
 	if (host.state === "offline")
 		return marked("error", "offline", host.fenced ? ", fenced" : host.orderly ? ", shut down" : host.fenced === false && ", no fence on record");
+	if (sickness)
+		return marked(sickness.level, sickness.id === "host.sick" && "sick: ", sickness.what);
 	if (host.state === "drained" && host.vms > 0)
 		return marked("warning", `draining, still runs ${counted(host.vms, "VM")}`);
 	if (host.state !== "online")
@@ -66,7 +71,7 @@ function hostTile(host, vms, death, hasRemote) {
 	const coming = death?.arrivals.get(host.name) ?? [];
 	const added = key => coming.reduce((sum, vm) => sum + (vm[key] ?? 0), 0);
 	const isAway = ["lost", "offline"].includes(host.state);
-	const look = isAway ? "dead" : host.if_lost?.survived === false ? "fatal" : "";
+	const look = isAway ? "dead" : sicknessOf(host)?.id === "host.sick" ? "sick" : host.if_lost?.survived === false ? "fatal" : "";
 
 	return make(`button.tile.${look}`,
 		{type: "button", "data-key": host.name, "aria-expanded": death?.host === host, onclick: () => chooseVictim(host.name)},
@@ -113,7 +118,7 @@ function deathPanel(death) {
 }
 
 /* Returns the hosts to draw, and the button for the others.  Among many hosts, those in trouble come first.
- * The chosen host stays when its trouble ends, because its panel may show a command. */
+ * The chosen host stays when its trouble ends. */
 function chooseHosts(hosts) {
 	const sorted = [...hosts].sort((one, other) => inOrder(one.name, other.name));
 	const rank = host => !host.online ? 0 : host.state !== "online" ? 1 : host.if_lost?.survived === false ? 2 : host.remote ? 4 : 3;

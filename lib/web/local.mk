@@ -7,7 +7,22 @@ CLUSTER_JS = lib/web/parts.js lib/web/folds.js lib/web/verdict.js lib/web/hosts.
 
 cockpitdir         = $(datadir)/cockpit/vrms
 dist_cockpit_DATA  = lib/web/page.css lib/web/page.js lib/web/cluster.css $(CLUSTER_JS) \
-	lib/web/cockpit/jobs.js lib/web/cockpit/actions.js lib/web/cockpit/live.js lib/web/cockpit/index.html lib/web/cockpit/manifest.json
+	lib/web/cockpit/commands.js lib/web/cockpit/jobs.js lib/web/cockpit/dialog.js lib/web/cockpit/fields.js \
+	lib/web/cockpit/forms.js lib/web/cockpit/screen.js lib/web/cockpit/actions.js lib/web/cockpit/live.js \
+	lib/web/cockpit/job.sh lib/web/cockpit/forms.css lib/web/cockpit/index.html lib/web/cockpit/manifest.json
+
+# The page gets a copy of noVNC's library, because Debian's package novnc would bring Node.js to each host.
+NOVNC = /usr/share/novnc
+
+.PHONY: install-novnc uninstall-novnc
+install-novnc:
+	if [ -d "$(NOVNC)/core" ]; then \
+		$(MKDIR_P) "$(DESTDIR)$(cockpitdir)/novnc" && \
+		cp -RL "$(NOVNC)/core" "$(NOVNC)/vendor" "$(DESTDIR)$(cockpitdir)/novnc" && \
+		chmod -R u+w,a+rX "$(DESTDIR)$(cockpitdir)/novnc"; \
+	else echo "$(NOVNC) is missing, so the page in Cockpit will show no screens."; fi
+uninstall-novnc:
+	rm -rf "$(DESTDIR)$(cockpitdir)/novnc"
 
 EXTRA_DIST += lib/web/page.h
 CLEANFILES += lib/web/page.c lib/web/cluster.c

@@ -6,6 +6,8 @@
 const page = {
 	status: null, /* of "vrms status --json" */
 	storage: null, /* in Cockpit: the last answer about the storage, which is asked for less often */
+	addresses: null, /* in Cockpit: a Map from the key of a VM to its guest's IP addresses */
+	endedJobs: 0, /* in Cockpit: counts the commands that have ended, after which a VM's details are old */
 	doubt: "",    /* why that may not be true any more */
 	tools: null,  /* in Cockpit: what runs commands (cockpit/actions.js) */
 };

@@ -4,10 +4,10 @@
 # shellcheck disable=SC2016 # These lines are for other shells.
 # shellcheck source=tests/lab/helpers/manual-lib.sh
 . "$(dirname "$0")/helpers/manual-lib.sh"
+# shellcheck source=tests/lab/helpers/sshd.sh
+. "$(dirname "$0")/helpers/sshd.sh"
 
-for pair in ansible-playbook:ansible-core dropbear:dropbear-bin ssh:openssh-client; do
-	command -v "${pair%:*}" >/dev/null || skip_all "${pair%:*} not found (Debian package: ${pair#*:})"
-done
+command -v ansible-playbook >/dev/null || skip_all "ansible-playbook not found (Debian package: ansible-core)"
 HOME1=$DIR/nodes/node1/root
 
 # Prints the fence of that language.
@@ -15,15 +15,7 @@ fence_of() { sed -n "/^ *\`\`\`$1\$/,/^ *\`\`\`\$/{/\`\`\`/d; s/^   //; p}" "$TO
 
 # The lab's guests are emulated and small, and its libvirt listens on TCP.
 set_up() {
-	local host
-	mkdir -p "$HOME1/.ssh"
-	ssh-keygen -q -t ed25519 -N '' -f "$HOME1/.ssh/id_ed25519"
-	printf '%s\n' 'StrictHostKeyChecking accept-new' 'BatchMode yes' >"$HOME1/.ssh/config"
-	for host in node1 node2 node3; do
-		install -D -m 600 "$HOME1/.ssh/id_ed25519.pub" "$DIR/nodes/$host/root/.ssh/authorized_keys"
-		in_node "$host" sh -ec 'dropbearkey -t ed25519 -f /root/host-key >/dev/null 2>&1
-			setsid dropbear -s -r /root/host-key -P /root/dropbear.pid </dev/null >/dev/null 2>&1'
-	done
+	let_node1_log_in
 	printf '%s\n' '[kvm]' node1 node2 node3 '[kvm:vars]' ansible_ssh_transfer_method=piped ansible_pipelining=true \
 		ansible_python_interpreter=/usr/bin/python3 >"$HOME1/hosts"
 	fence_of yaml | sed 's/memory: [0-9]*/memory: 32/; s/disk: [0-9]*G/disk: 8M/; s/vm apply /&--param migration_transport=tcp /' \

@@ -3,36 +3,23 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lab/helpers/cockpit.sh
+. "$(dirname "$0")/helpers/cockpit.sh"
 
-WS=/usr/lib/cockpit/cockpit-ws
-{ hash chromium dbus-daemon cockpit-bridge promtool && [ -x $WS ] && [ -d /usr/share/cockpit/shell ]; } ||
-	skip_all "needs chromium, cockpit-ws, cockpit-bridge, cockpit-system, dbus-daemon and promtool"
+hash promtool || skip_all "needs promtool"
 
 says() { in_node "$1" vrms status --json | jq -e "$2"; } # NODE FILTER
 
 set_up() {
-	local node
-	for node in node1 node2 node3; do
-		printf 'repository = /srv/backup\n[vm *]\nfull = daily\n' >"$DIR/nodes/$node/etc/vrms/backup.conf"
-	done
-	in_node node1 vrms backup init --repository /srv/backup
-	in_node node1 vrms tune off # a browser beside the ring would break a short token
+	prepare_for_page '[vm *]' 'full = daily'
 	loose_vm odd
 	loose_vm web
-	loose_vm third
 	sed -i 's|<name>odd<|<name>\&lt;b\&gt;\&amp;"x"<|' "$SAN/vm/odd.xml"
 	in_node node1 vrms vm add /srv/vm/odd.xml --prefer node2 --only node2,node3 --param force_stop=true
 	in_node node1 vrms vm add /srv/vm/web.xml --prefer node3 --param force_stop=true
 }
 
-# Whoever reaches the port of a --local-session is root: it is on the node's own loopback.
 in_the_browser() {
-	in_node node1 mkdir /run/admin
-	# The bridge of Cockpit 337 dies without a system bus; an empty one will do.
-	in_node node1 dbus-daemon --session --fork --address unix:path=/run/admin/system
-	in_node node1 env HOME=/run/admin XDG_RUNTIME_DIR=/run/admin DBUS_SYSTEM_BUS_ADDRESS=unix:path=/run/admin/system \
-		"$WS" --no-tls --address 127.0.0.1 --port 9090 --local-session cockpit-bridge >"$DIR/cockpit.log" 2>&1 &
-	wait_until 60 "Cockpit listens" in_node node1 bash -c ': </dev/tcp/127.0.0.1/9090'
 	python3 -B "$(dirname "$0")/../page/live.py" "$PROGRAM" --lab "$LAB"
 }
 

@@ -17,6 +17,8 @@ FLAGS = ["--headless", "--remote-debugging-pipe", "--disable-gpu", "--disable-qu
 PRELUDE = """const frame = document.querySelector("iframe[name$='/vrms']"), view = frame?.contentWindow ?? window;
 const all = what => [...view.document.querySelectorAll(what)];
 const find = (what, text = "") => all(what).find(one => one.checkVisibility() && one.textContent.includes(text));"""
+KEYS = {"Tab": (9, "Tab", ""), "Enter": (13, "Enter", "\r"), "Escape": (27, "Escape", ""), " ": (32, "Space", " "),
+        "Home": (36, "Home", ""), "ArrowDown": (40, "ArrowDown", ""), "F12": (123, "F12", "")}
 PATIENCE_S = int(os.environ.get("VRMS_PAGE_PATIENCE_S", "120"))
 
 
@@ -86,7 +88,8 @@ class Browser:
         """For a page that stands still; on one that may move under the mouse, use()."""
         self.sees(what, text)
         place = self.value(f"""const it = find({what!r}, {text!r}); it.scrollIntoView({{block: "nearest"}});
-            const box = it.getBoundingClientRect(); ({{x: box.x + box.width / 2, y: box.y + box.height / 2}})""")
+            const box = it.getBoundingClientRect(), outer = frame?.getBoundingClientRect() ?? {{x: 0, y: 0}};
+            ({{x: outer.x + box.x + box.width / 2, y: outer.y + box.y + box.height / 2}})""")
         for kind in "mousePressed", "mouseReleased":
             self.call("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **place)
 
@@ -99,10 +102,11 @@ class Browser:
             if not self.texts(f"#{fold}-fold[open]"):
                 self.use(f"#{fold}-fold > summary")
 
-    def press(self, key):
-        code = {"Tab": 9, "Enter": 13, "Escape": 27}[key]
-        self.call("Input.dispatchKeyEvent", type="keyDown", key=key, windowsVirtualKeyCode=code, text="\r" * (code == 13))
-        self.call("Input.dispatchKeyEvent", type="keyUp", key=key, windowsVirtualKeyCode=code)
+    def press(self, key, with_shift=False):
+        number, code, text = KEYS.get(key) or (ord(key.upper()), f"Key{key.upper()}", key)
+        event = {"key": key, "code": code, "windowsVirtualKeyCode": number, "modifiers": 8 * with_shift}
+        self.call("Input.dispatchKeyEvent", type="keyDown", text=text, **event)
+        self.call("Input.dispatchKeyEvent", type="keyUp", **event)
 
     def type(self, what, text):
         self.value(f"find({what!r}).focus(); find({what!r}).select()")
@@ -117,7 +121,9 @@ class Browser:
         self.resize(width, 900, colours)
         self.until(f"all('html.dark').length == {int(colours == 'dark')}")
         assert self.value("view.document.documentElement.scrollWidth <= view.innerWidth"), f"wider than {width}"
-        self.resize(width, min(4000, self.value("view.document.body.offsetHeight + innerHeight - view.innerHeight")), colours)
+        assert self.value("all('dialog').every(one => one.scrollWidth <= one.clientWidth)"), f"a dialog is wider than {width}"
+        if not self.texts("dialog"):
+            self.resize(width, min(4000, self.value("view.document.body.offsetHeight + innerHeight - view.innerHeight")), colours)
         os.makedirs("tests/page", exist_ok=True)
         with open(f"tests/page/{name}-{width}-{colours}.png", "wb") as file:
             file.write(base64.b64decode(self.call("Page.captureScreenshot", optimizeForSpeed=True)["data"]))

@@ -11,6 +11,7 @@ from browser import Browser, same
 from scenes import WORK, invent, vrmsd
 
 WIDTH = 1100
+LIMITS = {"load-threshold": "10000%", "shutdown-escalation": "24h", "cluster-ipc-limit": "100000"}  # as vrms setup sets them
 # Each VM has a name, GiB of memory, processors, and a load in thousandths of a processor.
 VMS = [("db1", 32, 8, 3700), ("db2", 32, 8, 2100), ("git", 16, 4, 900), ("mail", 8, 4, 1150),
        ("web1", 4, 2, 760), ("web2", 4, 2, 820), ("wiki", 4, 2, 140)]
@@ -19,9 +20,10 @@ VMS = [("db1", 32, 8, 3700), ("db2", 32, 8, 2100), ("git", 16, 4, 900), ("mail",
 def write_cluster():
     names = ["web1", "-数据 库", *(f"web{number}" for number in range(3, len(VMS) + 1))]
     memory_gib = {r"n\d": 64} | {f"vm{number}": vm[1] for number, vm in enumerate(VMS, 1)}
+    limits = "".join(f'<nvpair id="{name}" name="{name}" value="{value}"/>' for name, value in LIMITS.items())
     invent(3, len(VMS), renamed={old: vm[0] for old, vm in zip(names, VMS)},
            edits=[(f'("{owner}-hv_memory" name="hv_memory" value=)"\\d+', f'\\1"{1024 * gib}')
-                  for owner, gib in memory_gib.items()])
+                  for owner, gib in memory_gib.items()] + [("(<cluster_property_set [^>]*>)", f"\\1{limits}")])
     answers = json.loads((WORK / "answers.json").read_text())
     for at, (name, gib, cpus, load) in enumerate(VMS):
         answer = answers["gathered"]["hosts"][f"n{at % 3 + 1}"]["answer"]

@@ -1,135 +1,94 @@
-/* The buttons of the page in Cockpit, and the commands behind them.
+/* Puts the buttons of the forms into the page.
  * SPDX-License-Identifier: GPL-2.0-or-later */
-/* global Desk, ask, button, byId, cockpit, drawVms, fill, isUp, keyOfVm, lasting, look, make, moment, named, page, present, run, vmList, vrms */
+/* global CLUSTER_FORMS, HOST_FORMS, VM_FORMS, VmScreen, ask, button, byId, cockpit, counted, drawVms, fill, groupBy,
+   isOff, keyOfVm, look, make, named, openForm, openScreen, page, shellLine, showOutput, vrms */
 "use strict";
 
-async function pointsOf(vm) {
-	const {points, error} = await ask(vrms("vm points --json", vm.name));
-	const describe = point => present([`@${point.sequence}`, moment(1000 * point.time), point.keep ? "snapshot" : "backup", point.note]);
+/* This only hides the buttons.  Cockpit itself refuses their commands (AS_ADMIN in commands.js). */
+const access = cockpit.permission({admin: true});
+const ticked = new Set();
 
-	/* The first choice is preselected, so the VM's own backups come before other points. */
-	points?.reverse().sort((one, other) => other.backup - one.backup);
-	return points?.length > 0 ? {choices: points.map(point => [`@${point.sequence}`, describe(point).join(" \u00b7 ")])} :
-		{error: error ?? "This VM has no restore point yet."};
+const formsFor = (rows, subject) => rows.filter(row => (row.shows || access.allowed) && (row.when?.(subject) ?? true));
+/* A button outlasts the status from which it was drawn. */
+const vmNow = vm => page.status.vms.find(one => keyOfVm(one) === keyOfVm(vm)) ?? vm;
+/* A command could take a name that two VMs have for the other one. */
+const hasOwnName = vm => page.status.vms.filter(one => one.name === vm.name).length === 1;
+const screenRow = {group: "Run", label: "Screen", when: vm => !isOff(vm), open: openScreen};
+const formsOfVm = vm => hasOwnName(vm) ? formsFor([screenRow, ...VM_FORMS], vm) : [];
+
+const vmButton = (row, vm, more) => button(row.label, event => {
+	event.stopPropagation();
+	return row.open ? row.open(vmNow(vm)) : openForm(row, vmNow(vm));
+}, more);
+
+function tick(vms, isOn) {
+	vms.forEach(vm => ticked[isOn ? "add" : "delete"](keyOfVm(vm)));
+	drawVms(page.status);
 }
 
-/* The status may have kept the repository's last answer, which "vrms checkup" renews. */
-const askRepository = () => run(vrms("checkup")).then(look);
+/* A button acts on those of the ticked VMs to which it applies. */
+function severalButtons() {
+	const tickedVms = () => page.status.vms.filter(vm => ticked.has(keyOfVm(vm)) && hasOwnName(vm));
+	const vms = tickedVms();
 
-function targetsOf(vm) {
-	const now = page.status.vms.find(one => keyOfVm(one) === keyOfVm(vm));
-	const hosts = page.status.hosts.filter(host => host.state === "online" && host.name !== now?.host);
-
-	return {choices: [["", "the host that the planner picks"], ...hosts.map(host => [host.name, host.name])]};
+	return vms.length > 0 && [make("strong", `${counted(vms.length, "VM")} ticked`),
+		VM_FORMS.filter(row => row.isForSeveral && vms.some(row.when)).map(row =>
+			button(row.label, () => openForm(row, {vms: tickedVms().filter(row.when)}))),
+		button("Untick all", () => tick(page.status.vms, false), {class: "link"})];
 }
-
-function actionsOf(vm) {
-	const isOff = ["stopped", "down"].includes(vm.state);
-	const isAlone = page.status.vms.filter(one => one.name === vm.name).length === 1;
-	const of = command => choice => vrms(`vm ${command}`, ...present([vm.name, choice]));
-
-	/* Else the name may mean the other one. */
-	return !isAlone ? [] : present([
-		isOff && {label: "Start", words: of("start"), note: "Starts the VM."},
-		vm.state === "waiting" && {label: "Boot now", words: of("resume"), note: "Lets the VM boot without waiting for the others."},
-		vm.state === "paused" && {label: "Resume", words: of("resume"), note: "Resumes the paused VM."},
-		vm.state !== "stopped" && {label: "Stop", words: of("stop"), note: "Shuts the guest down. It stays off until it is started."},
-		!isOff && {label: "Migrate", words: of("migrate"), note: "Moves the running VM to", choose: "Host",
-			prepare: () => targetsOf(vm)},
-		{label: "Back up", words: of("backup"), after: askRepository,
-			note: "Takes a restore point now. It is pruned like those of the scheduled backups."},
-		{label: "Snapshot", words: of("snapshot"), after: askRepository, note: "Takes a restore point that is kept until you remove it."},
-		{label: "Restore points", words: of("points"), isHarmless: true},
-		{label: "Restore", words: of("restore"), after: askRepository, choose: "Restore point", prepare: () => pointsOf(vm),
-			note: "Stops the VM, saves its present disks as a snapshot, and restores them from"},
-		{label: "Whole log", words: of("log"), isHarmless: true}]);
-}
-
-function hostActionsOf(host) {
-	const of = command => () => vrms(command, host.name);
-
-	return present([
-		host.online && {label: "Drain", words: of("drain"),
-			note: "Migrates the host's VMs to other hosts. The host takes no VMs until you undrain it."},
-		host.state !== "online" && {label: "Undrain", words: of("undrain"), note: "Lets the host take VMs again."},
-		/* The command would end with the host that runs it. */
-		host.online && host.name !== page.status.node && {label: "Test fencing", words: of("fence test"),
-			note: "Drains the host, really fences it, and waits until it is back."},
-		{label: "Details", words: of("node show"), isHarmless: true}]);
-}
-
-/* Another host's page is opened in that host's Cockpit: whether one Cockpit connects to
- * other hosts depends on AllowMultiHost in cockpit.conf(5). */
-function screenLink(vm) {
-	const path = `/machines#/vm?name=${encodeURIComponent(vm.name)}&connection=system`;
-	const title = `Cockpit's page for machines on ${vm.host} (package cockpit-machines)`;
-	const label = ["Screen on ", named(vm.host)];
-
-	if (vm.host === page.status.node && parent !== window) {
-		return make("a.button", {href: path, title, "data-key": "screen", onclick: event => {
-			event.preventDefault();
-			cockpit.jump(path);
-		}}, label);
-	}
-	const address = new URL(path, location.href);
-	const own = `${page.status.node}.`.toLowerCase(); /* node1.example.org: the others are in that domain */
-
-	address.hostname = vm.host + (address.hostname.startsWith(own) && !vm.host.includes(".") ? address.hostname.slice(own.length - 1) : "");
-	return make("a.button", {href: address, title, "data-key": "screen", target: "_blank", rel: "noopener"}, label);
-}
-
-const hostDesks = new Map();
 
 page.tools = {
-	/* Returns the buttons of a host, with the command that was last chosen there. */
-	host(host) {
-		const desk = lasting(hostDesks, host.name, () => new Desk());
+	host: host => make("div.buttons", make("strong", named(host.name)),
+		formsFor(HOST_FORMS, host).map(row => button(row.label, () => openForm(row, host)))),
 
-		fill(desk.buttons, make("strong", named(host.name)), hostActionsOf(host).map(action => desk.button(action)));
-		return desk.element;
-	},
-
-	/* A button for a command that changes nothing. */
-	reader(label, words) {
-		const desk = new Desk();
-
-		fill(desk.buttons, desk.button({label, words: () => words, isHarmless: true}));
-		return desk.element;
-	},
+	/* Returns a button for a command of vrms that changes nothing. */
+	reader: (label, words) => make("div.buttons", button(label, () => showOutput(label, words), {title: shellLine(words)})),
 
 	doctor() {
-		return this.doctorsDesk ??= this.reader("Ask the doctor now", vrms("doctor"));
+		return this.reader("Ask the doctor now", vrms("doctor"));
 	},
 
-	/* Returns the last cell of a VM's row.  Its buttons open the row and press their twins there, so Tab skips them. */
-	shortcuts(vm) {
-		const press = label => event => {
-			event.stopPropagation();
-			vmList.open.add(keyOfVm(vm));
-			drawVms(page.status);
-			vmList.panels.get(keyOfVm(vm)).querySelector(`[data-key="${label}"]`).click();
-		};
+	/* Returns the check box for one VM, or for all that the table has found. */
+	checkBox(key, label, vmsNow) {
+		const isOn = vmsNow().length > 0 && vmsNow().every(vm => ticked.has(keyOfVm(vm)));
 
-		return make("td.shortcuts", actionsOf(vm).filter(({label}) => ["Start", "Stop", "Migrate", "Back up"].includes(label))
-			.map(({label}) => button(label, press(label), {tabindex: -1, "aria-label": `${label} ${vm.name}`})));
+		return access.allowed && make("input", {type: "checkbox", "data-key": `tick ${key}`, "aria-label": label, checked: isOn ? "" : null,
+			onclick: event => {
+				event.stopPropagation();
+				tick(vmsNow(), event.target.checked);
+			}});
 	},
 
-	/* Adds buttons to a VM's panel.  Returns what is called with the VM at each drawing, and gives
+	/* Returns all that a VM's row shows besides its status. */
+	markOf: vm => [access.allowed, ticked.has(keyOfVm(vm))].join(),
+
+	/* Returns the last cell of a VM's row.  The open row has the same buttons, so Tab skips these. */
+	shortcuts: vm => make("td.shortcuts", formsOfVm(vm).filter(({label}) => ["Screen", "Start", "Stop", "Migrate"].includes(label))
+		.map(row => vmButton(row, vm, {tabindex: -1, "aria-label": `${row.label} ${vm.name}`}))),
+
+	/* It is called at each drawing of the table. */
+	drawTable() {
+		fill(byId("vms-tools"), make("div.buttons", formsFor(CLUSTER_FORMS).map(row => button(row.label, () => openForm(row)))));
+		fill(byId("several"), access.allowed && severalButtons());
+		VmScreen.shown?.update();
+	},
+
+	/* Adds buttons to a VM's panel.  Returns a function that is called with the VM at each drawing, and that returns
 	 * what "vrms vm show" has said of it. */
 	machine(panel) {
-		const desk = new Desk();
+		const buttons = make("dl.facts.actions");
 		let asked = null, failed = null, shown = {};
 
-		panel.prepend(desk.element);
+		panel.prepend(buttons);
 		return vm => {
-			const state = [vm.state, vm.host, vm.since_s].join(), actions = actionsOf(vm);
+			const state = [vm.state, vm.host, vm.since_s, page.endedJobs].join();
 
-			fill(desk.buttons, actions.map(action => desk.button(action)),
-				(isUp(vm) || vm.state === "paused") && screenLink(vm),
-				actions.length === 0 && make("span.dim", "Several VMs have this name: use \"vrms vm\" on its host."));
-			if ((asked !== state || (shown.error && failed !== page.status)) && actions.length > 0) {
+			fill(buttons, [...groupBy(formsOfVm(vm), row => row.group)].map(([group, rows]) =>
+				[make("dt", group), make("dd.buttons", rows.map(row => vmButton(row, vm)))]),
+			!hasOwnName(vm) && make("dd.dim", "Several VMs have this name, so use \"vrms vm\" on its host."));
+			if ((asked !== state || (shown.error && failed !== page.status)) && hasOwnName(vm)) {
 				asked = state;
-				shown = {disks: shown.disks, events: shown.events};
+				shown = {disks: shown.disks, networks: shown.networks, events: shown.events};
 				ask(vrms("vm show --json", vm.name)).then(answer => {
 					shown = asked === state ? answer : shown;
 					failed = page.status;
@@ -141,15 +100,10 @@ page.tools = {
 	},
 };
 
-{
-	const desk = new Desk();
-
-	fill(desk.buttons,
-		desk.button({label: "Add a VM", words: path => vrms("vm add", path || "FILE"), choose: "File", example: "/srv/vm/web1.xml",
-			note: "Adds a VM to the cluster and starts it. Its libvirt XML is on this host, in the file"}),
-		desk.button({label: "Import a VM", words: name => vrms("vm import", name || "VM"), choose: "Name", example: "web1",
-			note: "Protects a VM that this host's libvirt already has, without stopping it. Its name is"}));
-	fill(byId("vms-tools"), desk.element);
-	byId("vms").querySelector("thead tr").append(make("th.shortcuts", {scope: "col"}, make("span.unseen", "Commands")));
-	fill(byId("help"), make("a", {href: "manual/index.html", target: "_blank", rel: "noopener"}, "Help"));
-}
+access.addEventListener("changed", () => {
+	if (!access.allowed)
+		VmScreen.shown?.close();
+	look();
+});
+byId("filter").after(make("div.buttons", {id: "several", role: "group", "aria-label": "The ticked VMs"}));
+fill(byId("help"), make("a", {href: "manual/index.html", target: "_blank", rel: "noopener"}, "Help"));

@@ -1,128 +1,100 @@
-/* Runs commands.  A job shows its command, runs exactly that without a shell, and shows the result.
- * Source: Cockpit's guide, "cockpit.js: Spawning Processes".
+/* The list of the commands that pages have begun on this host.  job.sh runs them, and keeps their output.
  * SPDX-License-Identifier: GPL-2.0-or-later */
-/* global button, cockpit, fill, look, make, marked, shellLine */
+/* global AS_ADMIN, button, byId, counted, fill, groupBy, lineOf, look, make, marked, moment, page, run, vrms */
 "use strict";
 
-const PROBLEMS = {"not-found": "the command vrms is not installed", "access-denied": "not permitted",
-	disconnected: "the connection to the host is lost", terminated: "it was ended"};
-/* Pacemaker's programs are in sbin, which Debian gives to root alone. */
-const ENVIRONMENT = ["LC_ALL=C.UTF-8", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"];
+const OPEN_MS = 3000;
+const jobs = new Map();
+const jobScript = fetch("job.sh").then(answer => answer.text());
+const runJobScript = async (words, take) => run(["sh", "-c", await jobScript, "job.sh", ...words], {...AS_ADMIN, err: "out", take});
 
-/* As root only while the admin has switched Cockpit to administrative access.
- * take: gets the output as it comes, with the errors.  Gives {output, failure}, and never throws. */
-function run(words, take = null, err = take ? "out" : "message") {
-	const process = cockpit.spawn(words, {superuser: "try", err, environ: ENVIRONMENT});
-	const tell = error => PROBLEMS[error.problem] ?? error.problem ?? (err === "message" ? error.message :
-		error.exit_signal ? `signal ${error.exit_signal}` : `exit status ${error.exit_status}`);
+/* Returns what a terminal would show of a line, which a command overwrites with its progress. */
+// eslint-disable-next-line no-control-regex
+const visible = line => line.replace(/\r+$/, "").split("\r").pop().replace(/\x1b\[[0-9;?]*[A-Za-z]/g, "");
 
-	process.input(null);
-	if (take)
-		process.stream(text => { take(text); });
-	return new Promise(resolve => process.then(output => resolve({output}),
-		(error, output) => resolve({output, failure: tell(error)})));
-}
-
-/* Its object, also at exit status 2; or {error}. */
-async function ask(words) {
-	const {output, failure} = await run(words);
-
-	try {
-		return JSON.parse(output);
-	} catch {
-		return {error: failure ?? `"${shellLine(words)}" printed no JSON`};
-	}
-}
-
-/* A command that is shown, and run when the admin says so.
- * action: {label, words(choice), note, choose, choices, example, isHarmless, after()}.  `choose` names
- * what the admin picks from `choices`, which are [value, text], or types like `example`. */
+/* `about` is {id, line}, and the id is the time of the start in microseconds. */
 class Job {
-	constructor(action, close) {
-		this.action = action;
-		this.choice = action.choices ? make("select", {"aria-label": action.choose, onchange: () => this.choose()},
-			action.choices.map(([value, text]) => make("option", {value}, text))) : action.example &&
-			make("input", {"aria-label": action.choose, placeholder: action.example, oninput: () => this.choose()});
-		this.line = make("code.line");
-		this.start = button("Run", () => this.run(), {class: "primary"});
-		this.close = button("Cancel", close);
-		this.result = make("span.result", {role: "status"});
-		this.output = make(action.isHarmless ? "pre.columned" : "pre", {tabindex: 0, role: "log", "aria-label": "Output"});
-		this.element = make("div.job", {role: "group", "aria-label": action.label, tabindex: -1},
-			make("p", action.note, " ", this.choice), this.line, this.output,
-			make("div.buttons", this.start, this.close, this.result));
-		this.offer();
-	}
-
-	offer(words = this.action.words(this.choice?.value)) {
-		this.words = words;
-		this.line.textContent = shellLine(words);
-		this.start.hidden = Boolean(this.action.example) && !this.choice.value;
-	}
-
-	choose() {
-		fill(this.output);
-		fill(this.result);
-		this.offer();
-	}
-
-	setRunning(isRunning) {
-		this.isRunning = this.close.hidden = isRunning;
-		this.choice?.toggleAttribute("disabled", isRunning);
-	}
-
-	async run() {
-		const hold = event => this.action.isHarmless || event.preventDefault(); /* leaving ends the command */
-
-		this.element.focus();
-		this.setRunning(true);
-		this.start.hidden = true;
-		this.close.textContent = "Close";
-		fill(this.output);
-		fill(this.result, marked("busy", "Running\u2026"));
-		addEventListener("beforeunload", hold);
-		const {failure} = await run(this.words, text => this.output.append(text));
-		const isAnswer = this.action.isHarmless && failure === "exit status 2"; /* vrms(8) */
-
-		removeEventListener("beforeunload", hold);
-		this.setRunning(false);
-		fill(this.result, isAnswer ? marked("note", `Done: ${failure}`) :
-			failure ? marked("error", `Failed: ${failure}`) : marked("ok", "Done"));
-		/* The question that the command would ask at a terminal. */
-		if (failure && !this.action.isHarmless && !this.words.includes("--yes") && / --yes\b/.test(this.output.textContent)) {
-			this.offer([...this.words.slice(0, 3), "--yes", ...this.words.slice(3)]);
-			fill(this.result, marked("warning", "The command needs your confirmation. Run it with --yes?"));
-		}
-		look();
-		this.action.after?.();
-	}
-}
-
-/* A row of buttons, and below it the place for one job. */
-class Desk {
-	constructor() {
+	constructor(about) {
+		Object.assign(this, about, {level: "busy", rest: "", last: ""});
+		this.state = make("span", {role: "status"});
+		this.progress = make("span.progress.dim");
+		this.output = make("pre", {tabindex: 0, role: "log", "aria-label": "Output"});
 		this.buttons = make("div.buttons");
-		this.place = make("div");
-		this.element = Object.assign(make("div.desk", this.buttons, this.place), {lasts: true});
+		this.element = make("details.job", make("summary", this.state, " ", make("code", this.line), " ", this.progress),
+			make("div.dim.small", `Begun at ${moment(this.id / 1000)}`), this.output, this.buttons);
+		this.element.lasts = true;
+		jobs.set(this.id, this);
 	}
 
-	button(action) {
-		return button(action.label, () => this.open(action), {title: shellLine(action.words())});
+	take(text) {
+		const lines = (this.rest + text).split("\n");
+
+		this.rest = lines.pop().replace(/^[^]*\r(?=[^\r])/, "");
+		for (const line of lines.map(visible).filter(Boolean))
+			this.output.append(this.last = line, "\n");
+		this.progress.textContent = visible(this.rest) || this.last;
 	}
 
-	async open(action) {
-		const turn = this.turn = {};
-		const {choices, error} = await action.prepare?.() ?? {};
+	show(level, words, ...buttons) {
+		this.level = level;
+		fill(this.state, marked(level, words));
+		fill(this.buttons, buttons);
+		drawJobs();
+	}
 
-		if (this.job?.isRunning || turn !== this.turn)
-			return this.job?.element.focus();
-		if (error)
-			return fill(this.place, make("p", {role: "alert"}, marked("error", error)));
-		this.job = new Job({...action, choices}, () => {
-			fill(this.place);
-			[...this.buttons.children].find(one => one.dataset.key === action.label)?.focus();
-		});
-		this.place.replaceChildren(this.job.element);
-		return action.isHarmless ? this.job.run() : this.job.element.focus();
+	async follow(words) {
+		this.show("busy", "Running", button("Interrupt", () => runJobScript(["interrupt", this.id])));
+		/* A job that another page has begun opens the list only if it still runs. */
+		const opener = setTimeout(() => { byId("jobs").open = true; }, OPEN_MS);
+		const {failure, status} = await runJobScript(words, text => this.take(text));
+
+		clearTimeout(opener);
+		this.take("\n");
+		this.element.open ||= Boolean(failure);
+		if (!failure)
+			this.show("ok", "Done");
+		else if (!Number.isInteger(status))
+			this.show("warning", `The result is not known, because ${failure}`);
+		else
+			this.show("error", `Failed with ${failure}`);
+		page.endedJobs++;
+		look();
 	}
 }
+
+function drawJobs() {
+	const all = [...jobs.values()].sort((one, other) => other.id - one.id), levels = groupBy(all, job => job.level);
+	const count = (level, word) => levels.has(level) && [marked(level, `${levels.get(level).length} ${word}`), " "];
+
+	byId("jobs").hidden = all.length === 0;
+	fill(byId("jobs-note"), make("strong", counted(all.length, "command")), " ", count("busy", "running"), count("error", "failed"));
+	fill(byId("jobs-list"), all.map(job => job.element));
+}
+
+async function startJob(command, renewsBackups) {
+	const about = {id: String(1000 * Date.now() + Math.floor(1000 * Math.random())), line: lineOf(command)};
+
+	byId("jobs").open = true;
+	byId("jobs-list").scrollTop = 0;
+	await new Job(about).follow(["start", about.id, JSON.stringify(about), about.line]);
+	/* The status may have kept the repository's last answer, which "vrms checkup" renews. */
+	if (renewsBackups)
+		run(vrms("checkup")).then(look);
+}
+
+/* Follows the jobs that another page has begun, and drops those that are gone.  `verb` is "list" or "clear". */
+async function findJobs(verb = "list") {
+	const known = [...jobs.values()].filter(job => job.isListed || job.level !== "busy");
+	const {output, failure} = await runJobScript([verb]);
+
+	if (failure)
+		return;
+	const found = output.split("\n").filter(line => line.endsWith("}")).map(line => JSON.parse(line));
+
+	known.filter(job => !found.some(about => about.id === job.id)).forEach(job => jobs.delete(job.id));
+	found.filter(about => !jobs.has(about.id)).forEach(about => new Job({...about, isListed: true}).follow(["follow", about.id]));
+	drawJobs();
+}
+
+document.querySelector("main").append(make("details", {id: "jobs", hidden: ""}, make("summary", {id: "jobs-note"}),
+	button("Clear ended", () => findJobs("clear"), {class: "link"}), make("div", {id: "jobs-list"})));

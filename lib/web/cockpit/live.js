@@ -3,9 +3,10 @@
 "use strict";
 
 const PAUSE_MS = 1000, OVERDUE_MS = 20000, RETRY_MS = 5000, QUIET_MS = 60000, DOCTOR_REST_MS = 10000, STORAGE_REST_MS = 60000;
+const ADDRESSES_REST_MS = 45000;
 const DULL_EVENT = /"event":"(need|token|load)"|^\{"error"/;
 const live = {isLooking: false, isWanted: false, deaf: "", quiet: null, misses: 0, isDoctorBusy: false, doctorOld_s: 60,
-	isStorageBusy: false};
+	isStorageBusy: false, isFindingAddresses: false};
 const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
 
 function drawLive() {
@@ -57,6 +58,19 @@ async function measureStorage() {
 	live.isStorageBusy = false;
 }
 
+/* The guests' agents may be slow too.  Only root may ask them. */
+async function findAddresses() {
+	if (live.isFindingAddresses || !access.allowed)
+		return;
+	live.isFindingAddresses = true;
+	const {vms} = await ask(vrms("vm list --json --addresses"));
+
+	page.addresses = new Map(vms?.filter(vm => vm.addresses.length > 0).map(vm => [keyOfVm(vm), vm.addresses]));
+	drawVms(page.status);
+	await sleep(ADDRESSES_REST_MS);
+	live.isFindingAddresses = false;
+}
+
 async function lookOnce() {
 	const overdue = setTimeout(doubt, OVERDUE_MS, "the host does not answer");
 	const status = await ask(vrms("status --json"));
@@ -76,6 +90,9 @@ async function lookOnce() {
 	drawLive();
 	callDoctor();
 	measureStorage();
+	findAddresses();
+	if (access.allowed)
+		findJobs();
 }
 
 async function look() {
@@ -98,7 +115,7 @@ async function listen() {
 		}, 2 * PAUSE_MS);
 		/* --since: what happens while the command starts. */
 		const {failure} = await run(vrms("events --follow --json --since 2s"),
-			text => text.split("\n").some(line => line && !DULL_EVENT.test(line)) && look(), "message");
+			{take: text => text.split("\n").some(line => line && !DULL_EVENT.test(line)) && look()});
 
 		clearTimeout(back);
 		if (!live.deaf)
