@@ -237,7 +237,8 @@ static int run_step(struct vrms_task *task, const char *command, const char *nam
 	const char *argv[9] = {"vrms", "vm", command};
 	size_t count = 3;
 
-	if (task->options.yes) {
+	/* With --yes, a start would also migrate other VMs to make room. */
+	if (task->options.yes && strcmp(command, "import") == 0) {
 		argv[count++] = "--yes";
 	}
 	if (option != NULL) {

@@ -10,7 +10,7 @@ const PROBLEMS = {"not-found": "the command vrms is not installed", "access-deni
 /* Pacemaker's programs are in sbin, which Debian gives to root alone. */
 const ENVIRONMENT = ["LC_ALL=C.UTF-8", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"];
 /* Cockpit refuses a channel with this option unless the user has administrative access. */
-const AS_ADMIN = {superuser: "require", environ: ENVIRONMENT};
+const AS_ADMIN = {superuser: "require", environ: ENVIRONMENT, directory: "/"};
 /* An option whose value is "" is left out.  One with this value is given the empty word. */
 const NOTHING = Symbol("the empty word");
 
@@ -27,7 +27,7 @@ const lineOf = command => shellLine(wordsOf(command)) + (command.input ? ` <<<${
 const withOptions = (command, options) => ({...command, options: {...command.options, ...options}});
 
 /* Runs a program without a shell, as root if the user has administrative access.  It never throws, and gives
- * {output, failure, status}, after a success with the standard error as `remarks`.
+ * {output, remarks, failure, status}, where the remarks are the standard error.
  * `take` gets the output as it comes, `signal` ends the program, and the other settings are Cockpit's. */
 function run(words, {take, signal, ...settings} = {}) {
 	const process = cockpit.spawn(words, {superuser: "try", err: "message", environ: ENVIRONMENT, ...settings});
@@ -39,7 +39,7 @@ function run(words, {take, signal, ...settings} = {}) {
 	if (take)
 		process.stream(text => { take(text); });
 	return new Promise(resolve => process.then((output, remarks) => resolve({output, remarks, status: 0}),
-		(error, output) => resolve({output, failure: tell(error), status: error.exit_status})));
+		(error, output) => resolve({output, remarks: error.message, failure: tell(error), status: error.exit_status})));
 }
 
 /* Gives the object that the program prints, also if it then fails, or else {error}. */
@@ -59,5 +59,7 @@ async function rehearse(command, signal) {
 
 	/* An import reports on each of its sources, and a plan that does not hold has no "error". */
 	return {...report.sources?.[0], ...report,
+		/* The standard error ends with the refusal. */
+		remarks: report.remarks?.split("\n").filter(line => !report.error || !line.includes(report.error)).join("\n").trim(),
 		error: report.error ?? (report.holds === false && (report.reason || "Not all VMs would keep running."))};
 }

@@ -84,7 +84,7 @@ async function startJob(command, renewsBackups) {
 
 /* Follows the jobs that another page has begun, and drops those that are gone.  `verb` is "list" or "clear". */
 async function findJobs(verb = "list") {
-	const known = [...jobs.values()].filter(job => job.isListed || job.level !== "busy");
+	const known = [...jobs.values()].filter(job => job.isListed || (verb === "clear" && job.level !== "busy"));
 	const {output, failure} = await runJobScript([verb]);
 
 	if (failure)
@@ -92,7 +92,11 @@ async function findJobs(verb = "list") {
 	const found = output.split("\n").filter(line => line.endsWith("}")).map(line => JSON.parse(line));
 
 	known.filter(job => !found.some(about => about.id === job.id)).forEach(job => jobs.delete(job.id));
-	found.filter(about => !jobs.has(about.id)).forEach(about => new Job({...about, isListed: true}).follow(["follow", about.id]));
+	for (const about of found) {
+		if (!jobs.has(about.id))
+			new Job(about).follow(["follow", about.id]);
+		jobs.get(about.id).isListed = true;
+	}
 	drawJobs();
 }
 
