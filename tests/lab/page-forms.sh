@@ -35,7 +35,7 @@ a_silent_host_is_named() {
 	refused "old has no screen with VNC" in_node node1 vrms vm console old --vnc --stdio
 }
 
-lab_up --nodes 3 --vrmsd
+lab_up --nodes 3 --vrmsd --token 10000
 run_case set_up "one VM, an installer's CD, a cloud image, and ssh between the hosts"
 run_case ten_tasks "the forms create, change, restore and remove VMs, and the screen follows a migration"
 run_case a_silent_host_is_named "the commands behind the page say what they cannot see"

@@ -29,7 +29,9 @@ def log_in(*as_user):
         "$@" /usr/lib/cockpit/cockpit-ws --no-tls --address 127.0.0.1 --port 9090 \\
             --local-session cockpit-bridge >/run/admin/log 2>&1 &
         echo $! >/run/admin/pid
-        timeout 60 bash -c 'until : </dev/tcp/127.0.0.1/9090; do sleep 0.1; done 2>/dev/null'"""
+        timeout 60 bash -c 'until : </dev/tcp/127.0.0.1/9090; do sleep 0.1; done 2>/dev/null'
+        no_proxy='*' timeout 60 python3 -c 'import urllib.request as u; u.urlopen("http://127.0.0.1:9090/vrms")' ||
+            { cat /run/admin/log >&2; exit 1; }"""
     in_node("node1", "sh", "-c", script, "-", *as_user)
     browser.open("http://127.0.0.1:9090/vrms")
 

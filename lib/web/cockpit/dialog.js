@@ -51,7 +51,7 @@ function controlOf({key, choices, offers, value, example, isCheck, isOptional}) 
 const fieldOf = field => make(`label.${field.isCheck ? "check" : "field"}`, {"data-field": field.key},
 	make("span", field.label, field.isOptional && make("span.dim", " (optional)")), controlOf(field), field.hint && make("span.dim.small", field.hint));
 
-const titleOf = (row, subject) => [row.title ?? row.label, subject && [": ", subject.vms ? counted(subject.vms.length, "VM") : named(subject.name)]];
+const titleOf = (row, subject) => [row.title ?? row.label, subject && [": ", subject.name ? named(subject.name) : counted(subject.vms.length, "VM")]];
 
 class Form {
 	constructor(row, subject) {
