@@ -90,7 +90,7 @@ time.sleep(600)' "$sleeper" >"$DIR/traced" &
 	# shellcheck disable=SC2064
 	trap "kill $tracer 2>/dev/null || :" EXIT
 	wait_until 30 "it is traced" grep -q traced "$DIR/traced"
-	words=$(fence -o off -n node3) || rc=$?
+	words=$(fence -o off -n node3 --power-timeout=120) || rc=$? # The switch gives a node 45 s to end.
 	same "exit status of a fence that is not done" 1 "$rc"
 	contains "what it says" "$words" "not off"
 	say "the switch says: $words"
