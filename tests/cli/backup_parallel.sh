@@ -28,7 +28,8 @@ restores a
 backup verify >/dev/null
 expect 1 "a backup of large" -- take large
 expect 1 "a backup of large" -- backup prune --keep-last 1
-[ "$(find repository/tmp -type f -printf '%f\n' | cut -c 33- | grep -c .)" = 1 ] || fail "release 0.4 would delete the pack"
+has_unfinished_pack >/dev/null || fail "the unfinished packs are gone"
+prints_nothing find repository/tmp -type f -regextype posix-extended -regex '.*/[^/]{1,32}' # Release 0.4 would delete these.
 kill -CONT $large
 wait $large
 restores large
