@@ -77,6 +77,20 @@ cibadmin --empty >"$CIB_file"
 "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite --cluster-config
 [ "$(memory)" = 64 ] || fail "the resource is not back"
 
+# A resource that only the point knows must not start from another VM's definition, or from one that anybody may write.
+sed "s|<utilization|<instance_attributes id=\"i\"><nvpair id=\"c\" name=\"config\" value=\"$work/named.xml\"/></instance_attributes>&|
+	s/vm1/vm7/g" "$work/saved.xml" >"$work/saved7.xml"
+"$backup" take vm7 --image "vda=$work/vda.raw" --file "cluster.xml=$work/saved7.xml" >/dev/null
+for pair in other:644 vm7:666; do
+	echo "<domain type='qemu'><name>${pair%:*}</name></domain>" | install -m "${pair#*:}" /dev/stdin "$work/named.xml"
+	refused "is not this host's own definition" "$backup" restore vm7 --disk "vda=$work/vm7.raw" --cluster-config
+	lacks vm7 cat "$CIB_file" || fail "the refused resource is in the CIB"
+done
+chmod 644 "$work/named.xml"
+"$backup" restore vm7 --disk "vda=$work/vm7.raw" --cluster-config >/dev/null
+grep -q named.xml "$CIB_file" || fail "the resource with its own definition is not back"
+"$backup" remove --yes vm7@1 >/dev/null
+
 # An is-managed of somebody's own stays as it was.
 resources 64
 crm_resource --resource vm1 --meta --set-parameter is-managed --parameter-value true >/dev/null

@@ -4,6 +4,7 @@
 
 CLI_TESTS = \
 	tests/cli/backup_copy.sh \
+	tests/cli/backup_rare_states.sh \
 	tests/cli/backup_device.sh \
 	tests/cli/backup_file_server.sh \
 	tests/cli/backup_format.sh \
