@@ -58,6 +58,8 @@ class Browser:
             told = message.get("params", {})
             trouble = told.get("exceptionDetails") or told.get("entry", {})
             is_ours = "/vrms/" in trouble.get("url", "") or trouble.get("url", "").startswith("file:")
+            # noVNC 1.6 does not close the frame with which it tries H.264 (core/util/browser.js).
+            is_ours &= not trouble.get("text", "").startswith("A VideoFrame was garbage collected")
             if is_ours and trouble.get("level", "error") == "error":
                 self.errors.append(trouble)
         assert "error" not in message, message
