@@ -264,11 +264,12 @@ list_unknown_state() {
 		for cib in "$DIR"/nodes/*/var/lib/pacemaker/cib/cib.xml; do
 			[ ! -s "$cib" ] || "$(dirname "${BASH_SOURCE[0]}")/helpers/cib_names.py" "$cib"
 		done
-		find "$DIR"/nodes -path '*/var/lib/vrms/*' ! -type d ! -name '.*' | sed 's|.*\(/var/lib/vrms/\)|\1|'
+		find "$DIR"/nodes -ignore_readdir_race -path '*/var/lib/vrms/*' ! -type d ! -name '.*' | sed 's|.*\(/var/lib/vrms/\)|\1|'
 	} | sort -u | while read -r name; do
 		for pattern in "${patterns[@]}"; do
+			# A file that is being replaced has a twin with the suffix of mkstemp(3).
 			# shellcheck disable=SC2053 # It is a pattern.
-			[[ $name != $pattern ]] || continue 2
+			[[ $name != $pattern && ${name%.??????} != $pattern ]] || continue 2
 		done
 		echo "$name"
 	done
