@@ -8,9 +8,9 @@
 const PROBLEMS = {"not-found": "the command vrms is not installed", "access-denied": "this needs administrative access",
 	disconnected: "the connection to the host is lost", terminated: "it was ended"};
 /* Pacemaker's programs are in sbin, which Debian gives to root alone. */
-const ENVIRONMENT = ["LC_ALL=C.UTF-8", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"];
+const PLACE = {directory: "/", environ: ["LC_ALL=C.UTF-8", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]};
 /* Cockpit refuses a channel with this option unless the user has administrative access. */
-const AS_ADMIN = {superuser: "require", environ: ENVIRONMENT, directory: "/"};
+const AS_ADMIN = {superuser: "require", ...PLACE};
 /* An option whose value is "" is left out.  One with this value is given the empty word. */
 const NOTHING = Symbol("the empty word");
 
@@ -30,7 +30,7 @@ const withOptions = (command, options) => ({...command, options: {...command.opt
  * {output, remarks, failure, status}, where the remarks are the standard error.
  * `take` gets the output as it comes, `signal` ends the program, and the other settings are Cockpit's. */
 function run(words, {take, signal, ...settings} = {}) {
-	const process = cockpit.spawn(words, {superuser: "try", err: "message", environ: ENVIRONMENT, ...settings});
+	const process = cockpit.spawn(words, {superuser: "try", err: "message", ...PLACE, ...settings});
 	const tell = error => PROBLEMS[error.problem] ?? error.problem ?? (settings.err !== "out" ? error.message :
 		error.exit_signal ? `signal ${error.exit_signal}` : `exit status ${error.exit_status}`);
 
