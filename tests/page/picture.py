@@ -11,7 +11,8 @@ from browser import Browser, same
 from scenes import WORK, invent, vrmsd
 
 WIDTH = 1100
-LIMITS = {"load-threshold": "10000%", "shutdown-escalation": "24h", "cluster-ipc-limit": "100000"}  # as vrms setup sets them
+# These are the values that vrms setup gives a cluster.
+LIMITS = {"load-threshold": "10000%", "shutdown-escalation": "24h", "cluster-ipc-limit": "100000"}
 # Each VM has a name, GiB of memory, processors, and a load in thousandths of a processor.
 VMS = [("db1", 32, 8, 3700), ("db2", 32, 8, 2100), ("git", 16, 4, 900), ("mail", 8, 4, 1150),
        ("web1", 4, 2, 760), ("web2", 4, 2, 820), ("wiki", 4, 2, 140)]
