@@ -37,14 +37,14 @@ static bool is_news(const json_t *decision, const json_t *before)
 	return false;
 }
 
-/* The command prints one line of JSON.  Any other output is an error message. */
+/* The command prints one line of JSON.  Without that line, its output is an error message. */
 static json_t *parse_output(char *output)
 {
 	vrms_utf8_mend(output);
-	json_auto_t *decision = json_loads(output, JSON_REJECT_DUPLICATES, NULL);
+	json_t *decision = vrms_child_job_find_result(output);
 
-	if (json_is_string(json_object_get(decision, "state"))) {
-		return json_incref(decision);
+	if (decision != NULL) {
+		return decision;
 	}
 	output[strcspn(output, "\n")] = '\0';
 	const char *why = output[0] != '\0' ? output : "the command ended without a result";

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -190,4 +191,18 @@ void vrms_child_job_stop(struct vrms_child_job *job, int64_t wait_ms)
 	if (job->pid > 0) {
 		release(job);
 	}
+}
+
+json_t *vrms_child_job_find_result(const char *output)
+{
+	for (const char *line = output; *line != '\0'; line += strspn(line, "\n")) {
+		size_t length = strcspn(line, "\n");
+		json_auto_t *result = json_loadb(line, length, JSON_REJECT_DUPLICATES, NULL);
+
+		if (json_is_string(json_object_get(result, "state"))) {
+			return json_incref(result);
+		}
+		line += length;
+	}
+	return NULL;
 }

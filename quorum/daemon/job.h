@@ -22,6 +22,7 @@
 #ifndef VRMS_QUORUM_DAEMON_JOB_H
 #define VRMS_QUORUM_DAEMON_JOB_H
 
+#include <jansson.h>
 #include <qb/qbloop.h>
 
 #include "common/error.h"
@@ -87,5 +88,9 @@ void vrms_child_job_cancel(struct vrms_child_job *job, int64_t now_ms);
 /* Sends SIGTERM when vrmsd itself ends, and waits at most wait_ms.  A child that still runs then
  * is abandoned, and done() is not called for it. */
 void vrms_child_job_stop(struct vrms_child_job *job, int64_t wait_ms);
+
+/* Returns the first line of a job's output that is a JSON object with a "state", as a new
+ * reference, or NULL.  The command's warnings may stand before or after that line. */
+json_t *vrms_child_job_find_result(const char *output);
 
 #endif

@@ -37,16 +37,15 @@ int vrms_plan_job_start(struct vrms_daemon *daemon, struct vrms_error *error)
 	return 0;
 }
 
-/* The planner prints one line of JSON.  Any other output is an error message. */
+/* The planner prints one line of JSON.  Without that line, its output is an error message. */
 static json_t *parse_output(int status, char *output)
 {
 	vrms_utf8_mend(output);
-	json_t *found = json_loads(output, JSON_REJECT_DUPLICATES, NULL);
+	json_t *found = vrms_child_job_find_result(output);
 
-	if (json_is_string(json_object_get(found, "state"))) {
+	if (found != NULL) {
 		return found;
 	}
-	json_decref(found);
 	if (WIFSIGNALED(status)) {
 		return json_pack("{s:s, s:s+, s:i}", "state", "failed", "text", "ended by signal ",
 				 strsignal(WTERMSIG(status)), "signal", WTERMSIG(status));

@@ -286,6 +286,17 @@ START_TEST(a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors)
 }
 END_TEST
 
+START_TEST(a_warning_hides_no_result)
+{
+	json_auto_t *result = vrms_child_job_find_result(
+	    "the moves stay in the CIB\n\n{\"state\":7}\n{\"state\":\"moved\"}\nwarning: late");
+
+	ck_assert_str_eq(json_string_value(json_object_get(result, "state")), "moved");
+	ck_assert_ptr_null(vrms_child_job_find_result("no quorum\n{\"state\":\"mov"));
+	ck_assert_ptr_null(vrms_child_job_find_result(""));
+}
+END_TEST
+
 UNIT_MAIN("quorum_job", a_stopped_job_can_clean_up_when_it_is_ended,
 	  a_short_output_takes_little_memory_whatever_the_limit,
 	  endless_output_does_not_fill_the_memory,
@@ -297,4 +308,4 @@ UNIT_MAIN("quorum_job", a_stopped_job_can_clean_up_when_it_is_ended,
 	  a_job_that_ends_by_itself_may_leave_a_process_behind,
 	  a_job_inherits_no_descriptor_signal_setting_or_priority,
 	  a_missing_program_is_an_error_and_the_job_stays_idle,
-	  the_end_of_vrmsd_waits_for_a_job_only_as_long_as_told)
+	  the_end_of_vrmsd_waits_for_a_job_only_as_long_as_told, a_warning_hides_no_result)
