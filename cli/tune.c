@@ -45,7 +45,7 @@ static void print_tuning(const json_t *tuning)
 {
 	const json_t *measured = json_object_get(tuning, "measured");
 
-	printf("token      %lld ms in force: %s\n", vrms_field_int(tuning, "token_ms"),
+	printf("token      times out after %lld ms: %s\n", vrms_field_int(tuning, "token_ms"),
 	       vrms_field_text(tuning, "reason"));
 	printf("           %lld ms configured; tuning %s here\n",
 	       vrms_field_int(tuning, "configured_ms"),

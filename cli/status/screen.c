@@ -99,18 +99,25 @@ static void add_now(struct vrms_page *page, const json_t *status)
 
 static void add_detection(struct vrms_page *page, const json_t *status)
 {
-	static const char *const states[] = {"fresh", "silent", "stopped", NULL};
+	static const char *const states[] = {"arriving", "silent", "stopped", NULL};
 	const json_t *tuning = json_object_get(status, "tuning");
 	const json_t *area = json_object_get(status, "beats");
 	json_auto_t *slots = json_array();
 
 	json_array_extend(slots, json_object_get(area, "slots"));
 	json_array_extend(slots, json_object_get(area, "remotes"));
-	struct vrms_format beats = by_state(slots, states);
+	json_auto_t *worded = json_deep_copy(slots);
+
+	VRMS_EACH (slot, worded) {
+		if (vrms_field_is(slot, "state", "fresh")) {
+			vrms_field_set_text(slot, "state", "arriving");
+		}
+	}
+	struct vrms_format beats = by_state(worded, states);
 	json_int_t token_ms = vrms_field_int(tuning, "token_ms");
 	json_int_t pause_ms = vrms_field_int(json_object_get(tuning, "patience"), "borne_pause_ms");
 	struct vrms_format token =
-	    vrms_format("%lld ms in force: %s", token_ms, vrms_field_text(tuning, "reason"));
+	    vrms_format("times out after %lld ms: %s", token_ms, vrms_field_text(tuning, "reason"));
 
 	if (vrms_field_is(tuning, "mode", "observe")) {
 		vrms_format_append(&token, "; observing, it would need %lld ms",
@@ -122,7 +129,7 @@ static void add_detection(struct vrms_page *page, const json_t *status)
 	}
 	vrms_page_fact(page, "token", "%s", token.text);
 	if (beats.text[0] != '\0') {
-		vrms_page_fact(page, "beat", "%s", beats.text);
+		vrms_page_fact(page, "storage", "heartbeats of %s", beats.text);
 	}
 }
 

@@ -349,7 +349,7 @@ told() {
 	in_node "$node" vrms tune status >"$OUT" || fail "no status"
 	grep -qE '^host +node[123], in the cluster, with quorum' "$OUT" || fail "no node: $(cat "$OUT")"
 	grep -qE '^membership ring [0-9]+, 3 members, formed .* ago' "$OUT" || fail "no membership: $(cat "$OUT")"
-	grep -qE '^token +[0-9]+ ms in force' "$OUT" || fail "no token: $(cat "$OUT")"
+	grep -qE '^token +times out after [0-9]+ ms' "$OUT" || fail "no token: $(cat "$OUT")"
 	grep -qE '^VMs +libvirt connected, Pacemaker connected' "$OUT" || fail "no machines: $(cat "$OUT")"
 	grep -qE '^vm +vm1 +running for [0-9.]+ (ms|s|min); vm1' "$OUT" || fail "no vm1: $(cat "$OUT")"
 	sed 's/^/# /' "$OUT"
