@@ -191,23 +191,18 @@ void vrms_sim_report_text(FILE *out, const struct vrms_sim_scenario *scenario,
 	print_downtime(out, scenario, result);
 	if (figure(figures, "balance", "count") > 0) {
 		fprintf(out,
-			"  load after a failure: highest over mean %.3f, variation %.3f, Jain "
-			"%.3f, above "
-			"the bound %.1f %%\n",
-			figure(figures, "balance", "max_over_mean"),
-			figure(figures, "balance", "cv"), figure(figures, "balance", "jain"),
-			figure(figures, "balance", "gap") * 100);
+			"  after a failure, the fullest host has %.1f %% more load than the "
+			"average one\n",
+			(figure(figures, "balance", "max_over_mean") - 1) * 100);
 	}
 	fprintf(out, "  failures that left a VM without a host: %.0f\n",
 		vrms_field_real(figures, "n_plus_k_violations"));
 	if (record->load.looks > 0) {
-		fprintf(out,
-			"  CPU over time: mean %.1f %%, highest over mean %.3f, variation %.3f, "
-			"Jain %.3f, peak %.1f %%, overloaded %.2f %% of the time\n",
-			figure(figures, "load", "mean") * 100,
-			figure(figures, "load", "max_over_mean"), figure(figures, "load", "cv"),
-			figure(figures, "load", "jain"), figure(figures, "load", "peak") * 100,
-			figure(figures, "load", "overloaded") * 100);
+		fprintf(
+		    out,
+		    "  CPU over time: mean %.1f %%, peak %.1f %%, overloaded %.2f %% of the time\n",
+		    figure(figures, "load", "mean") * 100, figure(figures, "load", "peak") * 100,
+		    figure(figures, "load", "overloaded") * 100);
 	}
 	if (record->token_changes > 0) {
 		fprintf(out, "  token: mean %.0f ms, %.0f to %.0f ms, changed %" PRId64 " time%s\n",
