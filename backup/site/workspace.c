@@ -272,8 +272,8 @@ static int find_target(const struct vrms_workspace *workspace, const char *targe
 	}
 	if (!is_own) {
 		return vrms_error_set(error, -EEXIST,
-				      "'%s' exists and is not known to be of this recovery: remove "
-				      "it, or choose another place in the plan",
+				      "'%s' exists and is not known to be of this recovery: move "
+				      "it aside, or choose another place in the plan",
 				      target);
 	}
 	return 1;
