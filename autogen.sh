@@ -1,5 +1,5 @@
 #!/bin/sh
-# autogen.sh - bootstrap; or, as root on Debian 12 or 13, everything up to demo, tests or packages.
+# autogen.sh - bootstraps the build, or does everything up to the demo, the tests or the packages.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 cd "$(dirname "$0")"
@@ -15,10 +15,13 @@ usage: ./autogen.sh            make ./configure (needs autoconf and automake)
        ./autogen.sh build      deps, bootstrap, configure and build in ./build
        ./autogen.sh demo [OPTION...]
                                a power cut in a cluster of three hosts, without and with VRMS
-                               (root); with --full many cuts at 3 and 8 nodes (25 minutes)
+                               (root, or else simulated); with --full many cuts at 3 and 8 nodes (25 minutes)
+       ./autogen.sh lab COMMAND...
+                               run the vrms-lab that the demo has built
+       ./autogen.sh simulator  build only vrms-sim, in ./build/simulator
        ./autogen.sh check [--all | --rest]
                                build, then the unit and CLI tests and the lab tests of the main
-                               promises (root; 4 to 8 minutes after the build); --all runs all that
+                               promises (these need root; 4 to 8 minutes after the build); --all runs all that
                                CI runs (up to an hour); --rest runs only what --all adds
        ./autogen.sh deb        Debian packages, in ./build/deb
        ./autogen.sh apt KEY [12 | 13]
@@ -31,10 +34,17 @@ EOF
 }
 
 BUILD=${VRMS_BUILD:-build}
+STAGE=$PWD/$BUILD/stage
 JOBS=${JOBS:-$(nproc)}
 NEEDS="build unit run test" # see packaging/debian.packages
 # shellcheck source=/dev/null
-RELEASE=$([ ! -r /etc/os-release ] || . /etc/os-release; [ "${ID:-}" != debian ] || echo "${VERSION_ID:-}")
+SYSTEM=$([ ! -r /etc/os-release ] || . /etc/os-release; echo "${ID:-}:${VERSION_ID:-}: ${ID_LIKE:-} ")
+# RELEASE says whose package names apply.  A relative of Debian names the release from which it stems in debian_version.
+RELEASE='' IS_TESTED=''
+case $SYSTEM in
+debian:12:* | debian:13:*) RELEASE=$(echo "$SYSTEM" | cut -d: -f2) IS_TESTED=yes ;;
+debian:* | *" debian "* | *" ubuntu "*) RELEASE=$(grep -qsE '^(bookworm|12)' /etc/debian_version && echo 12 || echo 13) ;;
+esac
 
 say() { printf '== %s\n' "$*"; }
 die() { printf 'autogen.sh: %s\n' "$*" >&2; exit 1; }
@@ -49,13 +59,17 @@ as_owner() {
 	fi
 }
 
-# with_progress WHAT COMMAND...: prints a line every four seconds while the command runs.
+# with_progress WHAT COMMAND...: while the command runs, one line counts on a terminal, and a log gets one every 30 s.
 with_progress() {
 	(
 		seconds=0
 		while sleep 1 && kill -0 $$ 2>/dev/null; do
 			seconds=$((seconds + 1))
-			[ $((seconds % 4)) != 0 ] || echo "   still $1 ($seconds s)"
+			if [ -t 1 ]; then
+				printf '   %s (%d s)\033[K\r' "$1" "$seconds"
+			elif [ $((seconds % 30)) = 0 ]; then
+				echo "   still $1 ($seconds s)"
+			fi
 		done
 	) &
 	reporter=$!
@@ -63,11 +77,12 @@ with_progress() {
 	outcome=0
 	"$@" || outcome=$?
 	kill "$reporter"
+	[ ! -t 1 ] || printf '\033[K'
 	return "$outcome"
 }
 
 need_root() {
-	[ "$(id -u)" = 0 ] || die "'$1' needs root: it installs packages and makes namespaces; try: sudo ./autogen.sh $1"
+	[ "$(id -u)" = 0 ] || die "'$1' needs root; try: sudo ./autogen.sh $1"
 }
 
 missing_packages() {
@@ -79,14 +94,19 @@ missing_packages() {
 # Installs without starting the services that the packages bring: the lab has its own,
 # and a cluster node is not made by a build.
 deps() {
-	if [ "$RELEASE" != 12 ] && [ "$RELEASE" != 13 ]; then
-		echo "autogen.sh: this is neither Debian 12 nor 13; install the equivalents of these, then run ./autogen.sh, configure and make by hand:" >&2
-		package_names | sed 's/^/  /' >&2
-		exit 1
+	if [ -z "$RELEASE" ]; then
+		say "VRMS is untested on this system, and nothing is installed here; configure names each missing library."
+		command -v autoreconf >/dev/null || die "install autoconf, automake, pkg-config, make and a C compiler first"
+		return
 	fi
+	[ -n "$IS_TESTED" ] || say "VRMS is untested on this relative of Debian, which gets the packages of Debian $RELEASE."
 	missing=$(missing_packages)
 	[ -n "$missing" ] || return 0
-	need_root deps
+	if [ "$(id -u)" != 0 ]; then
+		say "Only root can install these missing packages, so this goes on without them: $(echo $missing)"
+		command -v autoreconf >/dev/null || die "run this command again with sudo"
+		return
+	fi
 	say "installing: $(echo $missing)"
 	log=$(mktemp)
 	# shellcheck disable=SC2086
@@ -117,8 +137,11 @@ install_quietly() (
 		printf '#!/bin/sh\nexit 101\n' >"$policy"
 		chmod 755 "$policy"
 	fi
-	apt-get update -q &&
-		DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"
+	apt-get update -q || exit
+	# A relative may lack some of the packages, and configure then says whether the build needs them.
+	# shellcheck disable=SC2046 # The names have no blanks.
+	[ -n "$IS_TESTED" ] || set -- $(apt-cache show --no-all-versions "$@" | sed -n 's/^Package: //p')
+	DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"
 )
 
 prepare() { # MORE ARGUMENTS FOR CONFIGURE
@@ -131,11 +154,14 @@ prepare() { # MORE ARGUMENTS FOR CONFIGURE
 		with_progress bootstrapping as_owner ./autogen.sh
 	fi
 	as_owner mkdir -p "$BUILD"
-	if [ ! -f "$BUILD/Makefile" ] || [ configure -nt "$BUILD/config.status" ]; then
+	# A tool for the tests may have been installed since configure missed it.
+	if [ ! -f "$BUILD/Makefile" ] || [ configure -nt "$BUILD/config.status" ] ||
+		grep -q '^MISSING_FOR_TESTS = *[a-z]' "$BUILD/Makefile"; then
 		say "configuring in $BUILD"
+		# Only the tested systems get -Werror, because another compiler may have warnings that nobody has seen yet.
 		# shellcheck disable=SC2086
 		(cd "$BUILD" && with_progress configuring as_owner "$OLDPWD/configure" -q --prefix=/usr --sysconfdir=/etc \
-			--localstatedir=/var "$@" ${VRMS_CONFIGURE:-})
+			--localstatedir=/var ${IS_TESTED:+--enable-werror} "$@" ${VRMS_CONFIGURE:-})
 	fi
 }
 
@@ -170,12 +196,38 @@ stage() { # TARGET: builds what that target installs, and installs it in $STAGE
 }
 install_stage() { as_owner make -s -C "$BUILD" -j "$JOBS" "$1" DESTDIR="$STAGE" >/dev/null; }
 
+simulator() {
+	NEEDS=simulator BUILD=$BUILD/simulator
+	prepare --enable-simulator-only "$@"
+	say "building $BUILD/vrms-sim"
+	with_progress building as_owner make -s -C "$BUILD" -j "$JOBS"
+}
+
+simulated_demo() { # REASON
+	say "No lab can run here, because $1."
+	say "The same power cut runs in the simulator instead.  This is a simulation: no real host or VM takes part."
+	simulator
+	say "Simulated: a power cut under Corosync's defaults"
+	"$BUILD/vrms-sim" run doc/examples/sim/power-cut.sim --set vrmsd.enabled=no --set vrmsd.tuner=no
+	say "Simulated: the same power cut with VRMS"
+	"$BUILD/vrms-sim" run doc/examples/sim/power-cut.sim
+	say "All these times are simulated.  For a real cluster, run this as root of a machine or of a privileged container."
+}
+
+lab() {
+	[ -x "$STAGE/usr/bin/vrms-lab" ] || die "run ./autogen.sh demo first, which builds vrms-lab"
+	VRMS_LAB_COMMAND="${VRMS_BUILD:+VRMS_BUILD=$VRMS_BUILD }./autogen.sh lab" exec "$STAGE/usr/bin/vrms-lab" --stage "$STAGE" "$@"
+}
+
 # The demo without options gets a small build without optimization, in a folder of its own, so that
 # no later full build inherits anything from it.  Measurements get the full build, and so does a
 # clone that has one already.
 demo() {
-	need_root demo
-	STAGE=$PWD/$BUILD/stage
+	if ! why=$(lab/can-run.sh); then
+		[ $# = 0 ] || die "the demo's options need a lab, which cannot run here, because $why"
+		simulated_demo "$why"
+		return
+	fi
 	[ $# != 0 ] || say "This takes about three minutes on two cores, half of them to install and build."
 	if [ $# = 0 ] && [ ! -f "$BUILD/Makefile" ]; then
 		NEEDS=demo BUILD=$BUILD/demo
@@ -186,16 +238,17 @@ demo() {
 		prepare
 		stage install
 	fi
-	exec "$STAGE/usr/bin/vrms-lab" --stage "$STAGE" demo "$@"
+	lab demo "$@"
 }
 
 check() {
 	case $* in
-	'') need_root check ;;
+	'') ;;
 	--all) need_root check; exec .ci/run ;;
 	--rest) need_root check; build; exec .ci/run packages long promises shard ;;
 	*) usage >&2; die "check takes --all or --rest, not '$*'" ;;
 	esac
+	VRMS_NO_LAB=$(lab/can-run.sh) || export VRMS_NO_LAB
 	build
 	began=$(date +%s) failed=0
 	make -s -C "$BUILD" forget-results
@@ -219,6 +272,8 @@ deps)
 	;;
 build) build ;;
 demo) shift; demo "$@" ;;
+lab) shift; lab "$@" ;;
+simulator) simulator ;;
 check) shift; check "$@" ;;
 deb) deb ;;
 apt) shift; apt_repository "$@" ;;

@@ -30,18 +30,23 @@ AC_DEFUN([VRMS_PKG], dnl prefix, module, Debian package
   $2 (Debian package: $3)"])])
 AC_DEFUN([VRMS_PROGRAM], dnl variable, program, Debian package
  [AC_PATH_PROG([$1], [$2], [], [$PATH:/usr/sbin:/sbin])
-  AS_IF([test -z "$$1"], [vrms_missing="$vrms_missing
-  the program $2 (Debian package: $3)"])])
+  AS_IF([test -z "$$1"], [MISSING_FOR_TESTS="$MISSING_FOR_TESTS $3"])])
 
 m4_ifdef([PKG_PROG_PKG_CONFIG], [PKG_PROG_PKG_CONFIG],
  [m4_fatal([pkg.m4 not found (Debian package: pkg-config)])])
 AS_IF([test -z "$PKG_CONFIG"], [AC_MSG_ERROR([pkg-config not found (Debian package: pkg-config)])])
 
+AC_ARG_ENABLE([simulator-only],
+ [AS_HELP_STRING([--enable-simulator-only], [build only vrms-sim, which needs libxml2 and Jansson])],
+ [], [enable_simulator_only=no])
+AM_CONDITIONAL([SIMULATOR_ONLY], [test "x$enable_simulator_only" != xno])
+
+VRMS_PKG([XML], [libxml-2.0], [libxml2-dev])
+VRMS_PKG([JANSSON], [jansson], [libjansson-dev])
+AS_IF([test "x$enable_simulator_only" = xno], [
 VRMS_PKG([QB], [libqb >= 2.0], [libqb-dev])
 VRMS_PKG([LIBVIRT], [libvirt >= 9.0], [libvirt-dev])
 VRMS_PKG([LIBVIRT_QEMU], [libvirt-qemu >= 9.0], [libvirt-dev])
-VRMS_PKG([XML], [libxml-2.0], [libxml2-dev])
-VRMS_PKG([JANSSON], [jansson], [libjansson-dev])
 VRMS_PKG([COROSYNC], [libcorosync_common], [libcorosync-common-dev])
 VRMS_PKG([CMAP], [libcmap], [libcmap-dev])
 VRMS_PKG([CFG], [libcfg], [libcfg-dev])
@@ -60,19 +65,24 @@ VRMS_PKG([FUSE], [fuse3 >= 3.3], [libfuse3-dev])
 VRMS_PKG([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
 VRMS_PKG([ARCHIVE], [libarchive >= 3.5], [libarchive-dev])
 VRMS_PKG([ISCSI], [libiscsi >= 1.19], [libiscsi-dev])
+])
 
 AC_ARG_ENABLE([demo-only],
  [AS_HELP_STRING([--enable-demo-only], [ask only for the libraries that "make install-demo" needs])],
  [], [enable_demo_only=no])
-AS_IF([test "x$enable_demo_only" = xno],
- [VRMS_PKG([CHECK], [check >= 0.15], [check])
-  VRMS_PKG([NBDKIT], [nbdkit >= 1.32], [nbdkit-plugin-dev])
-  VRMS_PROGRAM([MANDOC], [mandoc], [mandoc])
-  VRMS_PROGRAM([LOWDOWN], [lowdown], [lowdown])
-  VRMS_PROGRAM([XMLLINT], [xmllint], [libxml2-utils])])
+AS_IF([test "x$enable_demo_only$enable_simulator_only" = xnono],
+ [VRMS_PKG([NBDKIT], [nbdkit >= 1.32], [nbdkit-plugin-dev])])
 
 AS_IF([test -n "$vrms_missing"], [AC_MSG_ERROR([these are missing:$vrms_missing
-  "./autogen.sh check" as root installs them all on Debian 12 and 13])])
+  "./autogen.sh deps" as root installs them all on Debian 12 and 13])])
+
+dnl Only the tests and the manual as HTML need these.
+PKG_CHECK_MODULES([CHECK], [check >= 0.15], [], [MISSING_FOR_TESTS=check])
+VRMS_PROGRAM([MANDOC], [mandoc], [mandoc])
+VRMS_PROGRAM([LOWDOWN], [lowdown], [lowdown])
+VRMS_PROGRAM([XMLLINT], [xmllint], [libxml2-utils])
+AC_SUBST([MISSING_FOR_TESTS])
+AM_CONDITIONAL([HTML], [test -n "$MANDOC" && test -n "$LOWDOWN"])
 
 dnl Pacemaker and systemd look in their own folders only, which are those of --prefix=/usr.  Under
 dnl any other prefix nothing is written outside it.
@@ -124,7 +134,7 @@ AS_IF([test "x$enable_hardening" != xno],
 AC_SUBST([HARDEN_CFLAGS])
 AC_SUBST([HARDEN_LDFLAGS])
 
-AC_ARG_ENABLE([werror], [AS_HELP_STRING([--disable-werror], [let warnings pass])], [], [enable_werror=yes])
+AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [treat warnings as errors])], [], [enable_werror=no])
 WARN_CFLAGS="-Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wold-style-definition \
 -Wwrite-strings -Wpointer-arith -Wformat=2 -Wundef -Wvla -Wimplicit-fallthrough -Wno-missing-field-initializers"
 AS_IF([test "x$enable_werror" != xno], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])

@@ -67,3 +67,4 @@ CLEANFILES      += lab/fence_vrms_lab.8
 
 lab/fence_vrms_lab.8: lab/fence_vrms_lab$(EXEEXT)
 	$(AM_V_GEN)./lab/fence_vrms_lab$(EXEEXT) --man > $@.tmp && mv $@.tmp $@
+EXTRA_DIST += lab/can-run.sh

@@ -32,7 +32,7 @@ install_packages() { # ROOT
 # Both builds of "ci" do without optimization and debugging information, which halves their time.  The sanitizers
 # make the random histories ten times slower, so they get fewer of them.
 try_sanitizers() {
-	configure="../configure -q --disable-dependency-tracking --enable-sanitize CFLAGS=-O0"
+	configure="../configure -q --disable-dependency-tracking --enable-werror --enable-sanitize CFLAGS=-O0"
 	inside build "mkdir build-unit; cd build-unit; $configure --enable-demo-only; make -s -j$jobs install-demo DESTDIR=/stage"
 	inside build "apt-get install -qy --no-install-recommends \$(packaging/packages.sh $release build unit deb demo) </dev/null
 		cd build-unit; $configure; VRMS_HISTORIES=1 VRMS_PROPERTY_TIMES=0.1 make -s -j$((jobs + 1)) check-unit VERBOSE=1"

@@ -9,7 +9,7 @@ License:        GPL-2.0-or-later
 Source0:        vrms-%{version}.tar.xz
 
 BuildRequires:  gcc make systemd-rpm-macros /usr/bin/lowdown /usr/bin/mandoc /usr/bin/xmllint
-BuildRequires:  pkgconfig(check) pkgconfig(gnutls) pkgconfig(jansson) pkgconfig(libarchive) pkgconfig(libcfg)
+BuildRequires:  pkgconfig(gnutls) pkgconfig(jansson) pkgconfig(libarchive) pkgconfig(libcfg)
 BuildRequires:  pkgconfig(libcmap) pkgconfig(libcorosync_common) pkgconfig(libcpg) pkgconfig(libcrypto)
 BuildRequires:  pkgconfig(libcurl) pkgconfig(libiscsi) pkgconfig(libnbd) pkgconfig(libqb) pkgconfig(libquorum)
 BuildRequires:  pkgconfig(libvirt) pkgconfig(libvirt-qemu) pkgconfig(libxml-2.0) pkgconfig(libxxhash) pkgconfig(fuse3)

@@ -131,8 +131,17 @@ SIM_PROGRAM_SOURCES = \
 	simulator/report/sweep.c simulator/report/sweep.h \
 	simulator/calibrate/trial.c \
 	simulator/calibrate/wakeup.c simulator/calibrate/wakeup.h
-SIM_PROGRAM_LIBS   = quorum/libvrms-quorum-corosync.a quorum/libvrms-quorum-api.a quorum/libvrms-quorum-fencing.a \
-	$(PLACEMENT_IO_LIBS) $(QUORUM_CORE_LIBS) $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS) $(QB_LIBS)
+# The archives of these four readers also have code that needs the libraries of Corosync.
+SIM_PROGRAM_SOURCES += quorum/api/settings.c quorum/corosync/corosync_file.c quorum/fencing/guest_nets.c \
+	quorum/fencing/topology.c
+SIM_PROGRAM_LIBS = $(PLACEMENT_IO_LIBS) $(QUORUM_CORE_LIBS) $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS)
+
+if SIMULATOR_ONLY
+.DEFAULT_GOAL := vrms-sim$(EXEEXT)
+endif
+.PHONY: install-simulator
+install-simulator:
+	$(MAKE) $(AM_MAKEFLAGS) bin_PROGRAMS=vrms-sim$(EXEEXT) install-binPROGRAMS install-dist_simexampleDATA
 
 bin_PROGRAMS += vrms-sim
 vrms_sim_LDFLAGS = $(AM_LDFLAGS) -pthread
@@ -161,5 +170,6 @@ dist_man_MANS += simulator/vrms-sim.1 simulator/vrms-sim-scenario.5
 simexampledir = $(datadir)/vrms-sim/examples
 dist_simexample_DATA = doc/examples/sim/lab.sim doc/examples/sim/recorded.jsonl \
 	doc/examples/sim/lab-remote.sim doc/examples/sim/remote-year.sim \
+	doc/examples/sim/power-cut.sim \
 	doc/examples/sim/outages.csv doc/examples/sim/rules.sim doc/examples/sim/stalls.sim doc/examples/sim/three-nodes.sim doc/examples/sim/tuner.sim
 EXTRA_DIST += tests/cli/sim_lib.sh tests/cli/traces

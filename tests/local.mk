@@ -15,6 +15,9 @@ include tests/bench/local.mk
 
 EXTRA_DIST += tests/coverage.sh tests/list.sh tests/run-one.sh tests/summary.sh tests/allowed-skips tests/last-release tests/stock-kernel.sh
 
+$(if $(and $(MISSING_FOR_TESTS),$(filter check check-unit check-long,$(MAKECMDGOALS))),\
+	$(error make $(MAKECMDGOALS) needs the Debian packages $(strip $(MISSING_FOR_TESTS)), and then another configure))
+
 .PHONY: check-list
 check-list:
 	@cd $(top_srcdir) && tests/list.sh

@@ -4,7 +4,8 @@
 # It reads the .log and .trs files of each TEST.  A test counts with the cases in its last closing line,
 # or else as one case.  Each line that begins with "SKIP: " counts as a skipped case, also in a test
 # that has passed.  The exit status is 1 if a test has failed or left no result.  With --skips, a skip
-# that LIST does not name counts as a failure.
+# that LIST does not name counts as a failure.  Otherwise VRMS_NO_LAB may say why this machine gives no
+# privileges, and one line then stands for all skips that lack them.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 list=
@@ -27,7 +28,9 @@ printf '%s\n' "$@" | sed 's/\.sh$//; s/\.trs$//' | sort -u | LC_ALL=C awk -v lis
 		for (pattern in allowed) {
 			is_allowed += (name ": " reason) ~ pattern
 		}
-		print (is_allowed ? "SKIP: " name ": " reason : "FAIL " name " has a skip that " list " does not name: " reason)
+		if (list == "" && ENVIRON["VRMS_NO_LAB"] != "" && reason ~ /root|namespace|(loop|block) device|capabilit|CAP_|right to mount|nice value/) {
+			unprivileged++
+		} else print (is_allowed ? "SKIP: " name ": " reason : "FAIL " name " has a skip that " list " does not name: " reason)
 		skipped += is_allowed > 0
 		failed += !is_allowed
 		reasons++
@@ -79,6 +82,7 @@ printf '%s\n' "$@" | sed 's/\.sh$//; s/\.trs$//' | sort -u | LC_ALL=C awk -v lis
 			printf "  %-38s %7.1f s %9.1f s\n", slowest, elapsed[slowest], processor[slowest]
 			delete elapsed[slowest]
 		}
+		if (unprivileged) print "SKIP: " unprivileged " cases cannot run here, because " ENVIRON["VRMS_NO_LAB"]
 		printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
 		exit failed > 0
 	}'

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 #include <time.h>
 
 #include "common/array.h"
@@ -23,7 +24,7 @@ enum {
 	 * earlier one from another node. */
 	HOLD_BACK_MS = 400,
 	UP_TIMEOUT_MS = 300000,
-	SILENCE_MS = 4500,
+	SILENCE_MS = 30000,
 	HOSTS_OF_VM_MAX = 4,
 };
 
@@ -41,12 +42,18 @@ static void break_silence(struct vrms_demo_run *run)
 	struct vrms_demo_waiting *waiting = &run->waiting;
 	int64_t now_ms = vrms_now_ms();
 
-	if (waiting->subject == NULL || now_ms - waiting->printed_ms < SILENCE_MS) {
+	bool is_terminal = isatty(STDOUT_FILENO);
+
+	if (waiting->subject == NULL ||
+	    now_ms - waiting->printed_ms < (is_terminal ? 1000 : SILENCE_MS)) {
 		return;
 	}
 	waiting->printed_ms = now_ms;
-	vrms_demo_show_note(&run->style, "Still waiting for %s (%lld s).", waiting->subject,
-			    (long long)(now_ms - waiting->began_ms + 500) / 1000);
+	printf("  Still waiting for %s (%lld s).%c", waiting->subject,
+	       (long long)(now_ms - waiting->began_ms + 500) / 1000, is_terminal ? '\r' : '\n');
+	fflush(stdout);
+	/* This stays in the buffer, and erases the line just before the next output. */
+	fputs(is_terminal ? "\033[K" : "", stdout);
 }
 
 int vrms_demo_pause(struct vrms_demo_run *run, int64_t ms, struct vrms_error *error)

@@ -159,15 +159,18 @@ static void print_option(const char *option, const char *value)
 	}
 }
 
-/* The command is that of this run, so it works whether vrms-lab is installed or only built. */
+/* The command is that of this run, so it works whether vrms-lab is installed or only built.  A
+ * wrapper that adds --stage itself gives its own name in VRMS_LAB_COMMAND. */
 static void print_command(const struct vrms_lab_place *place, const char *sentence,
 			  const char *command)
 {
+	const char *wrapper = getenv("VRMS_LAB_COMMAND");
+
 	printf("  %s\n    %s%s", sentence, getenv("SUDO_USER") != NULL ? "sudo " : "",
-	       program_invocation_name);
+	       wrapper ?: program_invocation_name);
 	print_option("--lab", place->name);
 	print_option("--dir", place->dir);
-	print_option("--stage", place->stage);
+	print_option("--stage", wrapper != NULL ? NULL : place->stage);
 	printf(" %s\n", command);
 }
 

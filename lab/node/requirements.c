@@ -2,7 +2,9 @@
 #include "lab/node/requirements.h"
 
 #include <errno.h>
+#include <linux/capability.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/alloc.h"
@@ -10,6 +12,8 @@
 #include "common/format.h"
 #include "lab/node/internal.h"
 #include "lab/node/node.h"
+
+#define ADVICE "a container has to be privileged, and the simulator vrms-sim needs no privilege"
 
 enum { FETCH_TIMEOUT_MS = 300000 };
 
@@ -99,10 +103,18 @@ static int check_namespaces(struct vrms_error *error)
 	int exit_code = vrms_fork_wait(child, VRMS_FORK_NO_LIMIT);
 
 	if (exit_code > 0) {
-		return vrms_error_set(
-		    error, -EPERM,
-		    "this machine or container does not let root make namespaces (unshare: %s)",
-		    exit_code < 128 ? strerror(exit_code) : "killed");
+		return vrms_error_set(error, -EPERM,
+				      "this machine or container does not let root make namespaces "
+				      "(unshare: %s); " ADVICE,
+				      exit_code < 128 ? strerror(exit_code) : "killed");
+	}
+	struct __user_cap_data_struct has[_LINUX_CAPABILITY_U32S_3] = {{0}};
+
+	if (syscall(SYS_capget, &(struct __user_cap_header_struct){_LINUX_CAPABILITY_VERSION_3},
+		    has) == 0 &&
+	    (has[CAP_TO_INDEX(CAP_NET_ADMIN)].effective & CAP_TO_MASK(CAP_NET_ADMIN)) == 0) {
+		return vrms_error_set(error, -EPERM,
+				      "root lacks the capability CAP_NET_ADMIN here; " ADVICE);
 	}
 	return 0;
 }

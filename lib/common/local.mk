@@ -47,7 +47,7 @@ lib_common_libvrms_system_a_SOURCES = \
 	lib/common/interrupt.c lib/common/interrupt.h \
 	lib/common/json_output.c lib/common/json_output.h \
 	lib/common/local_time.c lib/common/local_time.h \
-	lib/common/log.c lib/common/log.h lib/common/log_lasting.h \
+	lib/common/log.h lib/common/log_lasting.h \
 	lib/common/log_reader.c lib/common/log_reader.h \
 	lib/common/nodelist.h \
 	lib/common/pidfd.h \
@@ -66,6 +66,9 @@ lib_common_libvrms_system_a_SOURCES = \
 	lib/common/trace.c lib/common/trace.h \
 	lib/common/xml.c lib/common/xml.h \
 	lib/common/xml_read.c lib/common/xml_read.h
+if !SIMULATOR_ONLY
+lib_common_libvrms_system_a_SOURCES += lib/common/log.c
+endif
 lib_common_libvrms_system_a_CFLAGS = $(AM_CFLAGS) -fPIC
 
 COMMON_LIBS = lib/common/libvrms-system.a lib/common/libvrms-base.a

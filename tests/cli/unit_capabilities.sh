@@ -19,6 +19,8 @@ capabilities=$(sed -n 's/^CapabilityBoundingSet=//p' "${srcdir:-.}/quorum/vrmsd.
 	virsh -c "qemu+ssh://host.invalid/system?command=$work/ssh" hostname >"$work/said" 2>&1 || fail "virsh has connected"
 [ -e "$work/started" ] || fail "libvirt has not started ssh: $(cat "$work/said")"
 
+unshare --mount mount -t tmpfs none /tmp 2>/dev/null || skip "needs a mount namespace"
+
 # The directory is read-only, as ProtectHome= makes /home.
 what_lacks() {
 	jq -n --arg xml "<domain type='test'><name>web</name><memory>1024</memory><os><type>hvm</type></os><devices><disk type='file'>

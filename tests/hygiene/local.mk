@@ -6,6 +6,7 @@ HYGIENE_TESTS = \
 	tests/hygiene/calls.sh \
 	tests/hygiene/documents.sh \
 	tests/hygiene/headers.sh \
+	tests/hygiene/ignored.sh \
 	tests/hygiene/includes.sh \
 	tests/hygiene/manuals.sh \
 	tests/hygiene/links-and-examples.sh \
@@ -23,7 +24,7 @@ TESTS      += $(HYGIENE_TESTS)
 LONG_TESTS += tests/hygiene/mutations.sh
 EXTRA_DIST += tests/hygiene/mutations.sh tests/hygiene/schedule_check.py
 EXTRA_DIST += $(HYGIENE_TESTS) tests/hygiene/links.py tests/hygiene/mutations.list tests/hygiene/mutations.py \
-	tests/hygiene/lint.sh tests/hygiene/lint.old .shellcheckrc .eslintrc.json .flake8
+	tests/hygiene/lint.sh tests/hygiene/lint.old .shellcheckrc .eslintrc.json .flake8 .gitignore
 
 .PHONY: lint
 lint:

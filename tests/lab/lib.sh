@@ -16,7 +16,7 @@ passed=0 failed=0 skipped=0 elapsed=0
 # The machine lacks a package or a feature of the kernel.  In a case, this skips only that case.
 skip_all() { echo "SKIP: $*"; exit 77; }
 
-[ "$(id -u)" = 0 ] || skip_all "needs root: it makes namespaces"
+why_not=$("$(dirname "${BASH_SOURCE[0]}")/../../lab/can-run.sh") || skip_all "needs namespaces, but $why_not"
 : "${VRMS_LAB_STAGE:?is not set; run \"make check-lab\"}"
 [ "$VRMS_LAB_STAGE" != installed ] || VRMS_LAB_STAGE=
 PROGRAM=$(find "${VRMS_LAB_STAGE:-/usr/bin}" -type f -name vrms-lab -perm -u+x | head -n 1)

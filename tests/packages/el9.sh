@@ -24,7 +24,7 @@ done
 
 # make knows the flags of each file, and prints the commands of a new build without running them.
 mkdir "$work/build"
-env -C "$work/build" "$top/configure" -q --disable-dependency-tracking --disable-silent-rules CFLAGS=-O2
+env -C "$work/build" "$top/configure" -q --enable-werror --disable-dependency-tracking --disable-silent-rules CFLAGS=-O2
 make -C "$work/build" --dry-run all-am CC="$compiler" |
 	sed -n "/^gcc .* -c -o .*\.c$/ { s| -I/usr/include/$multiarch | |g; p; }" >"$work/commands"
 [ -s "$work/commands" ] || { echo "FAILED: make names no file"; exit 1; }

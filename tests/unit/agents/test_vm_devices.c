@@ -208,7 +208,11 @@ START_TEST(the_test_of_a_whole_lun_finds_the_writes_to_its_partition)
 	if (!attach_disk()) {
 		return;
 	}
-	ck_assert_int_eq(ioctl(disk.reader, BLKPG, &add), 0);
+	if (ioctl(disk.reader, BLKPG, &add) != 0) {
+		ck_assert_int_eq(errno, EACCES); /* blkpg_do_ioctl() in Linux's block/ioctl.c */
+		unit_skip("needs the capability CAP_SYS_ADMIN");
+		return;
+	}
 	snprintf(path, sizeof(path), "%sp1", disk.path);
 	if (open(path, O_RDONLY) < 0) { /* This reader keeps the dirty page. */
 		unit_skip("/dev has no node for the partition");
