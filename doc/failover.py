@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """tests/bench/failover.sh --json | doc/failover.py: writes the figures of a run into the documentation.
 
-Each table of the run replaces its predecessor in figures.md.  A run of three hosts also gives the headline
-figures of the README and failover.svg.  "make figures" runs both commands.
+Each table of the run replaces its predecessor: that of three hosts in figures.md, and any other in
+internals/figures.md.  A run of three hosts also gives the headline figures of the README and failover.svg.
+"make figures" runs both commands.
 """
 import json
 import re
@@ -76,8 +77,7 @@ def write_headline(cluster: dict[str, Any]) -> None:
     default_ms, vrms_ms = (cluster["sides"][name]["median_ms"] for name in ("default", "vrms"))
     text = (f"**The six VMs of a dead host boot elsewhere after {vrms_ms['running'] / 1000:.1f} s "
             f"instead of {default_ms['running'] / 1000:.1f} s** with Corosync's default token,\n"
-            "[measured](doc/figures.md#fail-over-after-a-power-cut) in a lab of three hosts. "
-            "A real fence device adds its own time.")
+            "[measured](doc/figures.md#fail-over-after-a-power-cut) in a lab of three hosts.")
     replace_block(DOC.parent / "README.md", "3 hosts", text)
     draw(default_ms, vrms_ms).write(DOC / "failover.svg", encoding="unicode")
 
@@ -89,7 +89,9 @@ def main() -> None:
     if any("default" not in cluster["sides"] for cluster in clusters):
         sys.exit("The documentation needs a run without --token, in which vrmsd has chosen the token.")
     for cluster in clusters:
-        replace_block(DOC / "figures.md", f"{cluster['hosts']} hosts", f"\n{cluster['table']}\n")
+        page = "figures.md" if cluster["hosts"] == 3 else "internals/figures.md"
+        table = cluster["table"].partition(" The goal is ")[0]  # The manual states no goals.
+        replace_block(DOC / page, f"{cluster['hosts']} hosts", f"\n{table}\n")
         if cluster["hosts"] == 3:
             write_headline(cluster)
 

@@ -19,7 +19,7 @@ write_page() { # FILE TITLE
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>$2</title>
 <link rel="stylesheet" href="${top}doc/manual.css">
-<nav><a href="${top}index.html#the-manual">VRMS manual</a> <a href="${top}doc/concepts.html#glossary">Glossary</a>
+<nav><a href="${top}index.html">VRMS</a> <a href="${top}doc/README.html">Manual</a> <a href="${top}doc/concepts.html#glossary">Glossary</a>
 <a href="${top}man/index.html">Man pages</a> <a href="${top}doc/internals/index.html">Internals</a></nav>
 END
 }
@@ -33,7 +33,7 @@ write_markdown() { # FILE
 	"$LOWDOWN" --out-no-smarty --parse-no-metadata --parse-no-intraemph --html-no-owasp --html-no-num-ent \
 		-o "$out/fragment" "$out/markdown"
 	top=$(echo "$1" | sed 's,[^/]*$,,; s,[^/]*/,../,g')
-	sed -E -e 's,(href="[./]*)README\.md,\1index.md,g; s,(href="[./]*NEWS)",\1.md",g' \
+	sed -E -e 's,(href="[./]*\./)README\.md,\1index.md,g; s,(href="[./]*NEWS)",\1.md",g' \
 		-e 's,(href="[^":]*)\.md(["#]),\1.html\2,g' \
 		-e "/<pre>/,/<\/pre>/!s,(^|[ (]|<p>|<li>|<td>)($man_names)\(([1578])\),\1<a href=\"${top}man/\2.\3.html\">\2(\3)</a>,g" \
 		"$out/fragment" | write_page "$1" "$(title_of "$out/markdown")"

@@ -7,7 +7,7 @@
  *
  * A command takes its turns in the order of enum vrms_turn, which rules out a deadlock.  Pacemaker
  * takes none, so no turn holds up a fail-over.  Without vrmsd the claims of other hosts are
- * unknown.  doc/ansible.md says how long a command waits for a vrmsd that does not answer.
+ * unknown.  vrms(8) says how long a command waits for a vrmsd that does not answer.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -3,7 +3,7 @@
  * One failed start bars a resource from its host for good (Pacemaker Explained,
  * start-failure-is-fatal), so a VM would stay down after its cause has gone.  A failure-timeout
  * would start it from a disk that is half copied, and would also forget its other failures.  This
- * job therefore clears failed starts itself, by the rule in doc/vm-down.md.
+ * job therefore clears failed starts itself, by the rule in vrms_failures(7).
  *
  * The job also connects a drained remote host whose standby crm or pcs has ended.
  *

@@ -310,7 +310,7 @@ static void print_cell(const struct scenario *scenario, const struct outcome *ou
 	fputs(" | ", out);
 }
 
-/* Prints the results as a Markdown table, for doc/figures.md. */
+/* Prints the results as a Markdown table, for doc/internals/figures.md. */
 static void print_table(const struct experiment *experiment)
 {
 	FILE *out = experiment->run.style.out;

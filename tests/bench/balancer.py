@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # Replays clusters with real load traces under each balancer of "vrms-sim balance", and prints the
-# table of doc/figures.md, which describes the clusters.  --json prints the figures instead.
+# table of doc/internals/figures.md, which describes the clusters.  --json prints the figures instead.
 # Environment: VRMS_BENCH_DIR (from make bench); VRMS_SHARED_DATA, a directory with the traces;
 # VRMS_PLANETLAB_DAY (default: all days but the one on which the rule was tuned).
 # SPDX-License-Identifier: GPL-2.0-or-later

@@ -1,6 +1,6 @@
 #!/bin/bash
 # drain.sh - "vrms drain" of twelve VMs beside the same migrations by bare virsh, two at a time.
-# doc/figures.md describes the method.
+# doc/internals/figures.md describes the method.
 # usage: drain.sh [--json]
 #        (set by "make bench": VRMS_LAB_STAGE)
 # SPDX-License-Identifier: GPL-2.0-or-later

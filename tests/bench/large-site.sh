@@ -1,6 +1,6 @@
 #!/bin/bash
 # large-site.sh - a live cluster of three hosts with 150 VMs, beside the same work by virsh and by Pacemaker's own programs.
-# doc/figures.md describes the method.
+# doc/internals/figures.md describes the method.
 # usage: large-site.sh [--json]
 #        (VRMS_VMS: 150, at least 24; VRMS_ROUNDS: 3; set by "make bench": VRMS_LAB_STAGE)
 # SPDX-License-Identifier: GPL-2.0-or-later

@@ -1,6 +1,6 @@
 #!/bin/bash
 # move-disk.sh - "vrms vm move-disk" beside a bare "virsh blockcopy" of the same disk, in turns.
-# doc/figures.md describes the method.
+# doc/internals/figures.md describes the method.
 # Environment: ROUNDS (3), MIB (3072); set by "make bench": VRMS_LAB_STAGE
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh

@@ -109,7 +109,7 @@ tests/cli/setup_property.log: tests/cli/setup_property.py
 EXTRA_DIST += tests/fakes/receivers.py
 tests/cli/command_line.log: tests/cli/json_failures.py
 tests/cli/notify.log: tests/fakes/receivers.py
-tests/cli/notify_targets.log: tests/fakes/receivers.py doc/webhooks.md
+tests/cli/notify_targets.log: tests/fakes/receivers.py doc/notifications.md
 EXTRA_DIST += tests/cli/s3_lib.sh tests/fakes/s3_tool.py tests/fakes/slow_line.py
 tests/cli/backup_s3.log: tests/cli/s3_lib.sh tests/fakes/s3_tool.py tests/fakes/slow_line.py
 EXTRA_DIST += tests/cli/metrics_alerts.yml

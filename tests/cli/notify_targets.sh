@@ -106,7 +106,7 @@ wrong '{}' "either --format or --template" --format text
 
 # The manual's templates open an alert for each failure, and close only the one that has ended.
 start_afresh
-template() { sed -n "/^## $1/,/^\`\`\`\$/p" "$srcdir/doc/webhooks.md" | sed '1,/^```json/d; $d'; } # SERVICE
+template() { sed -n "/^##* $1/,/^\`\`\`\$/p" "$srcdir/doc/notifications.md" | sed '1,/^```json/d; $d'; } # SERVICE
 for service in PagerDuty Gotify Teams Telegram; do add webhook $URL/$service --template <(template $service); done
 add webhook http://$HOST:9093/api/v2/alerts --template <(template Alertmanager)
 firing() { alerts && holds alerts ".[0] | map(.annotations.summary[7:] | split(\": backup\")[0]) | sort == $1"; }

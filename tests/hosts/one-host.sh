@@ -130,9 +130,9 @@ a_vm_gets_a_volume_that_moves() {
 	FIND=app1 typed node1 storage.md 'vrms storage show'
 	pid=$(qemu_of app1)
 	write_pattern app1 0 1
-	typed node1 replace-array.md 'vrms storage add'
-	FIND='app1 has vda on /dev/newsan/' typed node1 replace-array.md 'vrms vm move-disk'
-	typed node1 replace-array.md 'vrms storage remove'
+	typed node1 storage.md#replace-an-array 'vrms storage add'
+	FIND='app1 has vda on /dev/newsan/' typed node1 storage.md#replace-an-array 'vrms vm move-disk'
+	typed node1 storage.md#replace-an-array 'vrms storage remove'
 	has_pattern app1 vda 1
 	same "the QEMU of app1" "$pid" "$(qemu_of app1)"
 	on node1 'vrms vm remove --yes app1'

@@ -9,7 +9,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lab"))
 import schedule  # noqa: E402
 
 TOP = Path(sys.argv[1])
-NO_TASK_PAGES = {"concepts.md", "figures.md"}
+NO_TASK_PAGES = {"README.md", "concepts.md", "figures.md"}
 
 
 def cases_of(script):

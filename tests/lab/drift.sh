@@ -55,8 +55,8 @@ devices_are_reported_and_kept() {
 	wait_until 60 "the status has an error" status_has error
 	wait_until 60 "so have the metrics" has_metric
 	same "the doctor's findings" "error warning warning" "$(drift_in doctor)"
-	typed node1 virsh-changes.md 'vrms vm show'
-	typed node1 virsh-changes.md 'vrms vm edit'
+	typed node1 definitions.md#keep-a-change-that-was-made-with-virsh 'vrms vm show'
+	typed node1 definitions.md#keep-a-change-that-was-made-with-virsh 'vrms vm edit'
 	contains "the definition" "$(in_node node1 cat /etc/vrms/vm/web1.xml)" ua-extra
 	same "what still differs" memory "$(differences | cut -d: -f1)"
 	wait_until 60 "the error has left" status_has ""

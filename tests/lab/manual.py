@@ -50,7 +50,8 @@ def pages():
     man = [Path(name) if Path(name).exists() else TOP / name for name in os.environ.get("MAN_PAGES", "").split()]
     staged = [path for path in Path(os.environ.get("VRMS_LAB_STAGE") or "/none").glob("usr/share/man/man?/*")
               if not path.is_symlink()]
-    return {path.name: path for path in [TOP / "README.md", *TOP.glob("doc/*.md"), *(man or staged)]}
+    # The README of doc/ has no commands, and gives way to the one at the top.
+    return {path.name: path for path in [*TOP.glob("doc/*.md"), TOP / "README.md", *(man or staged)]}
 
 
 def split(block):

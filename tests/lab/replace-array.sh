@@ -48,13 +48,13 @@ set_up() {
 }
 
 page() {
-	typed node1 replace-array.md 'vrms storage add'
-	typed node1 replace-array.md 'crm configure primitive'
-	typed node1 replace-array.md 'crm_resource --resource'
-	KEYS=y SAYS='only to' typed node1 replace-array.md 'vrms setup'
-	KEYS=y SAYS=/dev/newsan/ typed node1 replace-array.md 'vrms vm move-disk'
-	typed node1 replace-array.md 'crm configure delete app1'
-	KEYS=y typed node1 replace-array.md 'vrms storage remove'
+	typed node1 storage.md#replace-an-array 'vrms storage add'
+	typed node1 storage.md#replace-an-array 'crm configure primitive'
+	typed node1 storage.md#replace-an-array 'crm_resource --resource'
+	KEYS=y SAYS='only to' typed node1 storage.md#replace-an-array 'vrms setup'
+	KEYS=y SAYS=/dev/newsan/ typed node1 storage.md#replace-an-array 'vrms vm move-disk'
+	typed node1 storage.md#replace-an-array 'crm configure delete app1'
+	KEYS=y typed node1 storage.md#replace-an-array 'vrms storage remove'
 }
 
 old_array_is_gone() {
@@ -65,7 +65,7 @@ old_array_is_gone() {
 	done
 	truncate -s 0 "$SAN/lab-lun1" "$SAN/beat/area"
 	lacks 'lab-lun1|/dev/san/|/srv/beat/' configuration
-	ALSO=2 typed node1 replace-array.md 'vrms san show'
+	ALSO=2 typed node1 storage.md#replace-an-array 'vrms san show'
 	prints_nothing new_findings
 	at_rest
 	same "QEMU's processes" "$(cat "$DIR/qemus")" "$(qemus)"

@@ -61,12 +61,12 @@ existing_cluster() {
 	wait_until 120 "old1 runs" vm_is old1 "" Started
 	pid=$(qemu_pid old1 "$(host_of old1)")
 	for node in node1 node2 node3; do
-		KEYS=y typed "$node" existing-cluster.md 'vrms setup --observe'
+		KEYS=y typed "$node" setup.md#try-vrms-beside-a-cluster-in-use 'vrms setup --observe'
 	done
-	ALSO=2 FIND=old1 typed node1 existing-cluster.md 'vrms report'
-	KEYS=y SAYS=old1 typed node1 existing-cluster.md 'vrms setup --change-over'
-	SAYS=VirtualMachine typed node1 existing-cluster.md 'crm resource status'
-	KEYS=y typed node1 existing-cluster.md 'vrms setup --change-over --undo'
+	ALSO=2 FIND=old1 typed node1 setup.md#try-vrms-beside-a-cluster-in-use 'vrms report'
+	KEYS=y SAYS=old1 typed node1 setup.md#try-vrms-beside-a-cluster-in-use 'vrms setup --change-over'
+	SAYS=VirtualMachine typed node1 setup.md#try-vrms-beside-a-cluster-in-use 'crm resource status'
+	KEYS=y typed node1 setup.md#try-vrms-beside-a-cluster-in-use 'vrms setup --change-over --undo'
 	contains "the old agent" "$(in_node node1 crm_resource -q -r old1)" 'type="VirtualDomain"'
 	same "its QEMU" "$pid" "$(qemu_pid old1 "$(host_of old1)")"
 	lab vm remove old1
@@ -110,7 +110,7 @@ vms() {
 	SAYS=db1 typed node1 vms.md 'vrms vm edit db1 --disk'
 	wait_until 180 "db1 has booted" has_written db1
 	typed node1 vms.md 'vrms vm restart'
-	SAYS="db1 is changed." typed node1 guest-health.md 'vrms vm edit'
+	SAYS="db1 is changed." typed node1 vm-down.md#have-a-sick-guest-restarted 'vrms vm edit'
 	KEYS=y typed node1 vms.md 'vrms vm edit db1 --apart'
 	typed node1 definitions.md 'vrms vm sync web1'
 	typed node1 definitions.md 'vrms vm sync --force'
@@ -227,12 +227,12 @@ site() {
 roll() {
 	settle
 	typed node1 vrms-roll.8 'vrms roll --accept-risk'
-	ALSO=2 SAYS=--accept-risk typed node1 roll.md 'vrms roll --all'
-	EDIT='s/$/ -- uname -r/' KEYS=y SAYS='is finished' typed node1 roll.md 'vrms roll node2'
-	typed node2 roll.md 'vrms roll --wait'
-	typed node1 roll.md 'vrms rebalance'
+	ALSO=2 SAYS=--accept-risk typed node1 hosts.md#reboot-or-upgrade-all-hosts-in-turn 'vrms roll --all'
+	EDIT='s/$/ -- uname -r/' KEYS=y SAYS='is finished' typed node1 hosts.md#reboot-or-upgrade-all-hosts-in-turn 'vrms roll node2'
+	typed node2 hosts.md#reboot-or-upgrade-all-hosts-in-turn 'vrms roll --wait'
+	typed node1 hosts.md#reboot-or-upgrade-all-hosts-in-turn 'vrms rebalance'
 	settle
-	ALSO=2 SAYS=survives typed node1 roll.md 'vrms status'
+	ALSO=2 SAYS=survives typed node1 hosts.md#reboot-or-upgrade-all-hosts-in-turn 'vrms status'
 }
 
 monitoring() {
@@ -242,7 +242,7 @@ monitoring() {
 	ALSO=12 SAYS=OK typed node1 monitoring.md 'vrms status --nagios'
 	SAYS=vrms_vrmsd_up typed node1 monitoring.md 'vrms metrics'
 	typed node1 notifications.md 'vrms notify mute'
-	typed node1 balancing.md 'vrms rebalance --pause'
+	typed node1 planning.md#let-the-cluster-relieve-overloaded-hosts 'vrms rebalance --pause'
 	SAYS=token typed node1 detection.md 'vrms tune status'
 	SAYS=vrmsd.conf typed node1 detection.md 'vrms tune yes'
 	SAYS=vrmsd.conf typed node1 detection.md 'vrms tune no'
@@ -252,12 +252,12 @@ simulator() {
 	SAYS=VM typed node1 rehearsing.md 'vrms-sim run /usr/share/vrms-sim/examples/three-nodes.sim --html'
 	typed node1 rehearsing.md 'vrms-sim run /usr/share/vrms-sim/examples/three-nodes.sim --set'
 	typed node1 rehearsing.md 'cibadmin'
-	ALSO=12 THEN='grep beat_device cluster/vrmsd.conf' typed node1 replaying.md 'vrms doctor'
-	typed node1 replaying.md echo
-	SAYS='tests passed' typed node1 replaying.md 'vrms-sim run'
-	SAYS=worse typed node1 replaying.md 'cp -r'
+	ALSO=12 THEN='grep beat_device cluster/vrmsd.conf' typed node1 rehearsing.md#test-your-cluster-against-its-failure-history 'vrms doctor'
+	typed node1 rehearsing.md#test-your-cluster-against-its-failure-history echo
+	SAYS='tests passed' typed node1 rehearsing.md#test-your-cluster-against-its-failure-history 'vrms-sim run'
+	SAYS=worse typed node1 rehearsing.md#test-your-cluster-against-its-failure-history 'cp -r'
 	local job
-	job=$(sed -n '/script: >/,/artifacts:/s/^    //p' "$TOP/doc/replaying.md" | tr '\n' ' ')
+	job=$(sed -n '/script: >/,/artifacts:/s/^    //p' "$TOP/doc/rehearsing.md" | tr '\n' ' ')
 	on_terminal node1 "$job || status=\$?; [ \$status = 3 ]; grep 'failure message=.change.detect' report.xml"
 	on_terminal node1 "cp cluster/* proposed; $job"
 }
@@ -284,10 +284,10 @@ host_died() {
 
 # Nothing answers at the page's address, so web1 waits until it is resumed.
 start_order() {
-	SAYS="is changed." typed node1 start-order.md 'vrms vm edit db1 --ready tcp'
-	SAYS="is changed." typed node1 start-order.md 'vrms vm edit web1'
-	typed node1 start-order.md 'vrms vm edit db1 --ready-timeout'
-	KEYS=y SAYS='web1 waits for db1' typed node1 start-order.md 'vrms vm stop' 2
+	SAYS="is changed." typed node1 vms.md#start-an-application-only-when-its-database-answers 'vrms vm edit db1 --ready tcp'
+	SAYS="is changed." typed node1 vms.md#start-an-application-only-when-its-database-answers 'vrms vm edit web1'
+	typed node1 vms.md#start-an-application-only-when-its-database-answers 'vrms vm edit db1 --ready-timeout'
+	KEYS=y SAYS='web1 waits for db1' typed node1 vms.md#start-an-application-only-when-its-database-answers 'vrms vm stop' 2
 	in_node node1 vrms vm resume web1
 	in_node node1 vrms vm edit web1 --after ''
 	in_node node1 vrms vm edit db1 --ready ''

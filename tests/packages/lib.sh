@@ -34,12 +34,12 @@ install_host() { # RELEASE TARBALL PACKAGE...
 	tar -xf "$2" -C "$host/src" --strip-components=1
 	mkdir -m 700 "$GNUPGHOME"
 	printf 'batch\npassphrase-file /dev/null\npinentry-mode loopback\n' >"$GNUPGHOME/gpg.conf"
-	typed machine apt-repository.md 'gpg --quick-generate-key'
+	typed machine installing.md#install-and-upgrade-hosts-with-apt 'gpg --quick-generate-key'
 	"$top/packaging/apt-repository.sh" vrms@example.org "$host/src/build/apt" "${@:3}"
-	typed "$host" apt-repository.md 'cp -R'
-	typed "$host" apt-repository.md 'install -D'
-	typed "$host" apt-repository.md 'apt update'
-	typed "$host" apt-repository.md 'apt policy'
+	typed "$host" installing.md#install-and-upgrade-hosts-with-apt 'cp -R'
+	typed "$host" installing.md#install-and-upgrade-hosts-with-apt 'install -D'
+	typed "$host" installing.md#install-and-upgrade-hosts-with-apt 'apt update'
+	typed "$host" installing.md#install-and-upgrade-hosts-with-apt 'apt policy'
 	inside "$host" "apt-cache policy vrms | grep -A 1 -F '***' | grep file:/srv/apt"
 	inside "$host" "apt-get install vrms-lab"
 }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# upgrade-cluster.sh STAGE - a cluster goes from Debian 12 to 13 host by host, by doc/debian-upgrade.md.
+# upgrade-cluster.sh STAGE - a cluster goes from Debian 12 to 13 host by host, by doc/upgrading.md.
 #
 # upgrade.sh runs this on Debian 12, and STAGE has what the page's call of apt has changed there.  A host is
 # upgraded by booting with that stage.  The guest web1 never restarts, and db1 suffers the power cuts.
@@ -38,18 +38,18 @@ migrate() { # VM TARGET
 }
 
 drain() { # HOST
-	HOST=$1 typed "$ASK" debian-upgrade.md 'vrms drain'
+	HOST=$1 typed "$ASK" upgrading.md#upgrade-from-debian-12-to-13 'vrms drain'
 }
 
 boot_upgraded() { # HOST
 	local HOST=$1
 	has_pacemaker "$HOST" 2
 	ln -sfn "$UPGRADED" "$STAGES/$HOST"
-	typed "$HOST" debian-upgrade.md 'systemctl reboot'
+	typed "$HOST" upgrading.md#upgrade-from-debian-12-to-13 'systemctl reboot'
 	wait_until 300 "$HOST has booted Debian 13" has_pacemaker "$HOST" 3
 	wait_until 300 "Pacemaker runs there" in_node "$HOST" pgrep '^pacemaker(d|-remot)'
 	wait_until 300 "$HOST is in standby" host_is "$HOST" standby
-	typed "$ASK" debian-upgrade.md 'vrms undrain'
+	typed "$ASK" upgrading.md#upgrade-from-debian-12-to-13 'vrms undrain'
 	# Only the ring is asked, because crm_mon 2.1.5 on the remote host misreads the status of a newer DC.
 	wait_until 300 "$HOST is online" host_is "$HOST" online
 	at_rest
@@ -88,9 +88,9 @@ set_up() {
 	add_vm web1 node1
 	migrate web1 node3
 	on node3 backup take web1
-	ALSO=2 typed node1 debian-upgrade.md 'vrms doctor'
-	typed node1 debian-upgrade.md 'cibadmin --query'
-	ALSO=1 typed node1 debian-upgrade.md 'grep -rE'
+	ALSO=2 typed node1 upgrading.md#upgrade-from-debian-12-to-13 'vrms doctor'
+	typed node1 upgrading.md#upgrade-from-debian-12-to-13 'cibadmin --query'
+	ALSO=1 typed node1 upgrading.md#upgrade-from-debian-12-to-13 'grep -rE'
 }
 
 first_host() {
@@ -136,10 +136,10 @@ remote_host() {
 }
 
 last_steps() {
-	typed node1 debian-upgrade.md 'cibadmin --upgrade'
+	typed node1 upgrading.md#upgrade-from-debian-12-to-13 'cibadmin --upgrade'
 	at_rest
 	contains "the schema" "$(in_node node1 cibadmin --query)" 'validate-with="pacemaker-4.'
-	ALSO=2 typed node1 debian-upgrade.md#check-that-it-worked 'vrms doctor'
+	ALSO=2 typed node1 upgrading.md#check-that-it-worked 'vrms doctor'
 	lacks host.versions cat "$DIR/said"
 	on node4 backup take web1
 	on node1 backup restore web1@1 --disk vda=/srv/restored --format raw

@@ -1,5 +1,5 @@
 #!/bin/bash
-# upgrade.sh TARBALL PACKAGE... - a clean Debian 12 with our packages becomes Debian 13 by doc/debian-upgrade.md.
+# upgrade.sh TARBALL PACKAGE... - a clean Debian 12 with our packages becomes Debian 13 by doc/upgrading.md.
 # So does one with the packages of the last release.  upgrade-cluster.sh then runs hosts of both.  Needs root.
 # SPDX-License-Identifier: GPL-2.0-or-later
 [ -n "${VRMS_OWN_MOUNTS:-}" ] || VRMS_OWN_MOUNTS=yes exec unshare --mount "$0" "$@"
@@ -31,7 +31,7 @@ on_a_copy() ( # FUNCTION
 
 packages() { inside "$copy" 'dpkg-query --list'; }
 upgrade() {
-	typed "$copy" debian-upgrade.md 'apt full-upgrade'
+	typed "$copy" upgrading.md#upgrade-from-debian-12-to-13 'apt full-upgrade'
 }
 
 changes_nothing_without_our_suite() { # MESSAGE COMMAND...
@@ -44,7 +44,7 @@ changes_nothing_without_our_suite() { # MESSAGE COMMAND...
 }
 
 change_sources() {
-	typed "$copy" debian-upgrade.md 'find /etc/apt'
+	typed "$copy" upgrading.md#upgrade-from-debian-12-to-13 'find /etc/apt'
 }
 
 upgrade_ends_well() {

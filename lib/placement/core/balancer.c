@@ -11,7 +11,7 @@
 enum { MINUTE = -1, RECENT_SLOTS = 2, GUARD_REFUSALS = 16 };
 
 /* A host's strain is the square of its level above STRAIN_FROM.  Gains and prices are in that unit.
- * doc/figures.md says on which load traces the constants were chosen. */
+ * doc/internals/figures.md says on which load traces the constants were chosen. */
 static const double STRAIN_FROM = 0.87, MINUTE_WEIGHT = 0.25, TARGET_WEIGHT = 1.3;
 static const double HIDES_FROM = 0.9, ROOM_UP_TO = 0.65;
 static const double PRICE = 0.06, MEMORY_WEIGHT = 0.5, SIZE_LIMIT = 0.15;
