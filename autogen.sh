@@ -165,10 +165,12 @@ prepare() { # MORE ARGUMENTS FOR CONFIGURE
 	fi
 }
 
+make_quietly() { as_owner make -s -C "$BUILD" -j "$JOBS" "$@" >/dev/null; }
+
 build() {
 	prepare
 	say "building"
-	with_progress building as_owner make -s -C "$BUILD" -j "$JOBS"
+	with_progress building make_quietly
 }
 
 deb() {
@@ -192,15 +194,14 @@ apt_repository() { # KEY [RELEASE]
 stage() { # TARGET: builds what that target installs, and installs it in $STAGE
 	say "building"
 	as_owner rm -rf "$STAGE"
-	with_progress building install_stage "$1"
+	with_progress building make_quietly "$1" DESTDIR="$STAGE"
 }
-install_stage() { as_owner make -s -C "$BUILD" -j "$JOBS" "$1" DESTDIR="$STAGE" >/dev/null; }
 
 simulator() {
 	NEEDS=simulator BUILD=$BUILD/simulator
 	prepare --enable-simulator-only "$@"
 	say "building $BUILD/vrms-sim"
-	with_progress building as_owner make -s -C "$BUILD" -j "$JOBS"
+	with_progress building make_quietly
 }
 
 simulated_demo() { # REASON
