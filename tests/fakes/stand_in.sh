@@ -9,7 +9,7 @@ if [ -z "${VRMS_APART:-}" ]; then
 	"${apart[@]}" true || { echo "SKIP: no namespaces can be made"; exit 77; }
 	VRMS_APART=yes exec "${apart[@]}" bash "$0" "$@"
 fi
-for folder in /run /dev/shm /etc/vrms /etc/corosync /var/log; do
+for folder in /run /dev/shm /etc/vrms /etc/corosync /etc/pacemaker /var/log; do
 	[ ! -d $folder ] || mount -t tmpfs none $folder
 done
 work=/run/work

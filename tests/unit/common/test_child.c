@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/stat.h>
@@ -69,11 +70,18 @@ START_TEST(a_program_that_does_not_read_its_input_is_no_problem)
 }
 END_TEST
 
+/* The search fails with EACCES if the user's PATH has a directory that they may not enter. */
+static void use_plain_path(void)
+{
+	ck_assert_int_eq(setenv("PATH", "/usr/bin:/bin", 1), 0);
+}
+
 START_TEST(a_missing_program_is_enoent)
 {
 	const char *const argv[] = {"vrms-no-such-program", NULL};
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = 1000};
 
+	use_plain_path();
 	ck_assert_int_eq(vrms_child_run(&spec, &result, &error), -ENOENT);
 	ck_assert_str_eq(error.text, "vrms-no-such-program: No such file or directory");
 	vrms_child_result_done(&result);
@@ -235,6 +243,7 @@ START_TEST(a_missing_program_is_enoent_even_when_detached)
 	const char *argv[] = {"vrms-no-such-program", NULL};
 	struct vrms_child_spec spec = {.argv = argv, .is_detached = true};
 
+	use_plain_path();
 	ck_assert_int_eq(vrms_child_start(&spec, NULL), -ENOENT);
 	argv[0] = "true";
 	ck_assert_int_eq(vrms_child_start(&spec, NULL), 0);
