@@ -36,8 +36,8 @@
  * The reason code PATIENCE_NAME describes the missing condition. */
 #define VRMS_PRECONDITIONS(X)                                                                  \
 	X(BEATS,                                                                               \
-	  "make a heartbeat area (vrms san init DEVICE) and write beat_device = DEVICE into "  \
-	  "vrmsd.conf of every host")                                                          \
+	  "check the storage of the heartbeat area, or, if the cluster has no such area, run " \
+	  "vrms setup --beats DEVICE")                                                         \
 	X(CIB, "start Pacemaker; vrmsd.conf needs vm_watch = yes")                             \
 	X(VERDICT, "put a device of type fence_vrms_verdict first in each fencing level: "     \
 		   "fence_vrms_verdict(8)")                                                    \
