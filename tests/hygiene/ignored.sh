@@ -16,6 +16,7 @@ not_ignored() { git -C "$work" check-ignore --verbose --non-matching --stdin | s
 [ "$(printf 'vrms\ncli/main.c\n' | not_ignored)" = cli/main.c ] || fail "the check does not tell a source from a product"
 
 # Automake's rule all-am builds these lists.  The files of DISTFILES are sources.
+# shellcheck disable=SC2016 # The variables are those of make.
 products=$(MAKEFLAGS='' make -s --eval \
 	'products: ; @echo $(filter-out $(DISTFILES),$(PROGRAMS) $(SCRIPTS) $(DATA) $(MANS) $(BUILT_SOURCES))' products)
 echo "$products" | grep -qw vrmsd || fail "make does not name its products: $products"
