@@ -17,9 +17,15 @@
 #include "common/child.h"
 #include "tests/unit/unit.h"
 
+/* Pacemaker keeps private data in the nodes of its own trees, and a patch needs them.  Since
+ * release 3, only its own functions add them (copy_xml() in lib/common/xml.c). */
 static xmlNode *read_xml(const char *text)
 {
-	return xmlDocGetRootElement(xmlReadMemory(text, (int)strlen(text), "test", NULL, 0));
+	xmlDoc *parsed = xmlReadMemory(text, (int)strlen(text), "test", NULL, 0);
+	xmlNode *copy = copy_xml(xmlDocGetRootElement(parsed));
+
+	xmlFreeDoc(parsed);
+	return copy;
 }
 
 static pcmk_ipc_callback_t on_event;

@@ -339,7 +339,7 @@ static bool deletes_probe_copy(const char *provider, int rc, const char *more)
 
 	spawned[0] = '\0';
 	vrms_cib_repairs_sweep(root, "node1");
-	xmlFreeDoc(root->doc);
+	free_xml(root);
 	return strstr(spawned, "vm-cib-status --delete /cib") != NULL;
 }
 
