@@ -222,13 +222,33 @@ static json_t *time_json(int64_t time_s)
 	return time_s == VRMS_SCHEDULE_NEVER ? json_null() : json_integer((json_int_t)time_s);
 }
 
+#define NEXT_COLUMNS "%-20s %-14s %-26s %-12s %-20s"
+
 static void print_next(const char *vm, const char *where,
 		       const struct vrms_schedule_decision *decision)
 {
-	printf("%-20s %-14s %-26s %-12s %s\n", vm, where, vrms_schedule_hold_text(decision->hold),
+	printf(NEXT_COLUMNS, vm, where, vrms_schedule_hold_text(decision->hold),
 	       vrms_policy_job_name(decision->is_due ? decision->job : decision->next_job),
 	       decision->next_s == VRMS_SCHEDULE_NEVER ? "never"
 						       : vrms_local_time(decision->next_s).text);
+}
+
+/* Ends a VM's row with what the scheduled prune leaves of its points. */
+static void print_keeps(const struct vrms_policies *policies, const struct vrms_policy *policy)
+{
+	int printed = 0;
+
+	if (policies->prune.count == 0) {
+		puts(" all, because no prune is scheduled");
+		return;
+	}
+	for (enum vrms_keep rule = 0; rule < VRMS_KEEP_COUNT; rule++) {
+		if (policy->keep[rule] > 0) {
+			printf("%s %lld %s", printed++ > 0 ? "," : "",
+			       (long long)policy->keep[rule], vrms_keep_name(rule));
+		}
+	}
+	puts(printed > 0 ? "" : " all, because it has no keep_ rule");
 }
 
 static int next_vm(const struct vrms_policy_world *world, struct vrms_repository *repository,
@@ -251,6 +271,7 @@ static int next_vm(const struct vrms_policy_world *world, struct vrms_repository
 	}
 	if (rows == NULL) {
 		print_next(vm, where, &decision);
+		print_keeps(world->policies, policy);
 		return 0;
 	}
 	return json_array_append_new(
@@ -297,7 +318,7 @@ static int next(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_open_repository(&world.cli, VRMS_LOCK_READER, "schedule", &open, error);
 	}
 	if (rc == 0 && rows == NULL) {
-		printf("%-20s %-14s %-26s %-12s %s\n", "vm", "where", "state", "next", "at");
+		printf(NEXT_COLUMNS " keeps\n", "vm", "where", "state", "next", "at");
 	}
 	if (rc == 0) {
 		rc = next_all(&world, open.repository, rows, error);

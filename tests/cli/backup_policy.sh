@@ -88,6 +88,17 @@ asked=$(date +%s)
 [ "$(jq -r '.[0].next_s' "$work/out")" -le "$(($(date +%s) + 600))" ] || fail "next is too late"
 refused "does not answer" "$backup" schedule run --config "$config" --connect "$nowhere"
 
+# The list says what the prune keeps, and why it keeps everything.
+keeps() { # VM CONFIG TEXT
+	"$backup" schedule next --config "$2" --connect "$nowhere" >"$work/out"
+	grep -qx "$1 .*  $3" "$work/out" || fail "$1 does not keep $3: $(cat "$work/out")"
+}
+sed 's/^keep_last = 2$/&\nkeep_weekly = 5/' "$config" >"$work/two-rules.conf"
+sed '/^prune/d' "$config" >"$work/no-prune.conf"
+keeps vm1 "$work/two-rules.conf" "2 last, 5 weekly"
+keeps vm2 "$config" "all, because it has no keep_ rule"
+keeps vm1 "$work/no-prune.conf" "all, because no prune is scheduled"
+
 # libvirt's own test driver has a VM "test" that runs, and can begin no backup.
 cat >"$work/test.conf" <<END
 repository = $work/repository
