@@ -78,6 +78,14 @@ static int inspect_existing(struct vrms_task *task, struct vrms_xml_edit_disk *d
 	return 0;
 }
 
+static int refuse_setting(struct vrms_task *task, const char *setting)
+{
+	return vrms_error_set(task->error, -EINVAL,
+			      "--disk: '%s' is not format=qcow2, format=raw, or a size from 1M to "
+			      "1P such as size=40G",
+			      setting);
+}
+
 /* Parses "PATH[,size=SIZE][,format=FORMAT]" from its end, because the path may contain commas. */
 static int read_disk(struct vrms_task *task, const char *text, struct vrms_xml_edit_disk *disk,
 		     uint64_t *ret_bytes)
@@ -88,14 +96,15 @@ static int read_disk(struct vrms_task *task, const char *text, struct vrms_xml_e
 			disk->format = strchr(at, '=') + 1;
 		} else if (!vrms_starts_with(at, ",size=") ||
 			   vrms_volumes_parse_size(strchr(at, '=') + 1, ret_bytes, NULL) < 0) {
-			return vrms_error_set(task->error, -EINVAL,
-					      "--disk: '%s' is not format=qcow2, format=raw, or a "
-					      "size from 1M to 1P such as size=40G",
-					      at + 1);
+			return refuse_setting(task, at + 1);
 		}
 	}
-	const char *end = strrchr(text, '.') ?: "";
+	const char *end = strrchr(text, '.') ?: "", *size = strstr(text, ",size=");
 
+	/* A decimal comma has ended the loop. */
+	if (size != NULL && *ret_bytes == 0 && access(text, F_OK) < 0) {
+		return refuse_setting(task, size + 1);
+	}
 	if (disk->format == NULL && (strcmp(end, ".qcow2") == 0 || strcmp(end, ".raw") == 0)) {
 		disk->format = end + 1;
 	}

@@ -238,6 +238,7 @@ expect 0 "vda=3149824" -- vm edit --disk vda=+2M --dry-run db
 qemu-img resize -q --shrink base.qcow2 1M
 expect 0 "vda=1181118464" -- vm edit --disk vda=1.1G --dry-run db
 expect 0 "odd.raw 1181118464" -- add --disk odd.raw,size=1.1G --no-start --dry-run
+expect 1 "'size=1,1G' is not" -- add --disk odd.raw,size=1,1G --no-start --dry-run
 expect 0 "taken as 25M" "set hv_memory 25" -- vm edit --memory +5M --dry-run db
 expect 0 "taken as 21M" "hv_memory=21" -- add --memory +1M --no-start --dry-run
 expect 0 "taken as 1907M" "powers of 1000" -- add --memory 2GB --no-start --dry-run
