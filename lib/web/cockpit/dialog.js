@@ -43,8 +43,9 @@ function controlOf({key, choices, offers, value, example, isCheck, isOptional}) 
 		return make("input", {...common, type: "checkbox", checked: value ? "" : null});
 	if (choices?.length > 0)
 		return make("select", {name: key}, choices.map(([one, text]) => make("option", {value: one, selected: one === value ? "" : null}, text)));
+	/* Blanks alone would satisfy "required", and the command would then lack the option. */
 	return [make("input", {...common, value, placeholder: example, list: offers && `${key}-offers`, autocomplete: "off",
-		autocapitalize: "none", spellcheck: "false"}),
+		pattern: isOptional ? null : ".*\\S.*", autocapitalize: "none", spellcheck: "false"}),
 	offers && make("datalist", {id: `${key}-offers`}, offers.map(one => make("option", {value: one})))];
 }
 
@@ -103,6 +104,8 @@ class Form {
 		this.rehearsal?.abort();
 		const {signal} = this.rehearsal = new AbortController();
 
+		/* The name that was typed has confirmed another command. */
+		this.element.elements.consent.value = "";
 		this.offer(command, null, values);
 		if (missing.length > 0 || !command) {
 			return fill(this.verdict, marked("note", missing.length === 0 ? "Nothing is changed yet." :
@@ -136,7 +139,7 @@ class Form {
 	}
 
 	arm() {
-		this.start.disabled = !this.isRehearsed || (!this.consent.hidden && this.element.elements.consent.value !== this.subject.name);
+		this.start.disabled = !this.isRehearsed || (!this.consent.hidden && this.element.elements.consent.value.trim() !== this.subject.name.trim());
 	}
 
 	submit(event) {

@@ -50,17 +50,20 @@ function storageField({groups, directories}) {
 }
 
 /* The file's name has nothing that --disk would read as a separator. */
-const imageOf = (directory, name) => `${directory}/${name.replace(/[^\w.-]/g, "_")}.qcow2`;
+const imageOf = (directory, name) => `${directory}/${name.replace(/\.qcow2$/, "").replace(/[^\w.-]/g, "_")}.qcow2`;
 const newDisk = (storage, name, gib) => storage.startsWith("/") ? `${imageOf(storage, name)},size=${gib}G` : `${storage}:${gib}G`;
 
-/* Returns a name such as "web1-2" for a further disk, which neither a disk of the VM nor an unused image has. */
+/* A renamed or removed VM keeps its files, so the name that the page derives may be taken. */
+const FILE_FIELD = {key: "file", label: "Name of the disk's file", isOptional: true, when: ({storage}) => storage.startsWith("/")};
+
+/* Returns a name such as "web1-disk2" for a further disk, which neither a disk of the VM nor an unused image has. */
 function freeName(vm, storage, {disks, images}) {
 	const taken = new Set([...disks.map(disk => disk.path), ...images]);
 	let number = 2;
 
-	while (taken.has(imageOf(storage, `${vm.name}-${number}`)))
+	while (taken.has(imageOf(storage, `${vm.name}-disk${number}`)))
 		number++;
-	return `${vm.name}-${number}`;
+	return `${vm.name}-disk${number}`;
 }
 
 const networkFields = ({networks}, more = []) => [

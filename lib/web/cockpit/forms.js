@@ -12,8 +12,9 @@
  * loses(values, subject, facts)    Says which data are destroyed.  The form then asks for the VM's name.
  * renewsBackups  The command changes the repository.
  * SPDX-License-Identifier: GPL-2.0-or-later */
-/* global MIB, NOTHING, SCHEDULES, SWITCH_OFF, askBoth, askChoices, askHardware, askPoints, cdField, diskField, freeName, hostField,
-   isUp, keyOfPoint, needing, networkFields, networkOf, newDisk, page, pointChoices, present, storageField, tellPoint, withUnit */
+/* global FILE_FIELD, MIB, NOTHING, SCHEDULES, SWITCH_OFF, askBoth, askChoices, askHardware, askPoints, cdField, diskField, freeName,
+   hostField, isUp, keyOfPoint, needing, networkFields, networkOf, newDisk, page, pointChoices, present, storageField,
+   tellPoint, withUnit */
 "use strict";
 
 const isOff = vm => ["stopped", "down"].includes(vm.state);
@@ -43,15 +44,16 @@ const CLUSTER_FORMS = [
 			{key: "cpus", label: "Processors", value: "2"},
 			storageField(facts),
 			{key: "gib", label: "Disk in GiB", value: "20"},
+			{...FILE_FIELD, when: values => isCd(values) && FILE_FIELD.when(values)},
 			networkFields(facts, [["", "none"]]),
 			{key: "address", label: "Address", example: "192.0.2.12/24,gateway=192.0.2.1,dns=192.0.2.1", isOptional: true,
 				when: values => isCloud(values) && values.net !== "", hint: "Without one, the guest uses DHCP."},
 			{key: "backup", label: "Back up", choices: SCHEDULES, value: "daily"}],
 		command(values) {
-			const {name, iso, os, image, key, address, storage, gib, cpus, backup} = values;
+			const {name, iso, os, image, key, address, storage, gib, file, cpus, backup} = values;
 			const common = {memory: withUnit(values.memory, "M"), cpus, net: networkOf(values), backup: backup !== "daily" && backup};
 
-			return isCd(values) ? {command: "vm add", names: [name], options: {...common, disk: newDisk(storage, name, gib), iso, os}} :
+			return isCd(values) ? {command: "vm add", names: [name], options: {...common, disk: newDisk(storage, file || name, gib), iso, os}} :
 				{command: "vm import", names: [image], input: key,
 					options: {name, ...common, to: storage, "disk-size": withUnit(gib, "G"), address, "ssh-key": key && "/dev/stdin"}};
 		}},
@@ -104,8 +106,8 @@ const VM_FORMS = [
 		fields: facts => [diskField(facts), {key: "gib", label: "GiB to add", example: "10"}],
 		command: ({disk, gib}, vm) => onVms("edit", vm, {disk: `${disk}=+${gib}G`})},
 	{group: "Hardware", label: "Add a disk", ask: askBoth, note: "The guest gets a new, empty disk.",
-		fields: facts => [storageField(facts), {key: "gib", label: "Size in GiB", example: "20"}],
-		command: ({storage, gib}, vm, facts) => onVms("edit", vm, {disk: newDisk(storage, freeName(vm, storage, facts), gib)})},
+		fields: facts => [storageField(facts), {key: "gib", label: "Size in GiB", example: "20"}, FILE_FIELD],
+		command: ({storage, gib, file}, vm, facts) => onVms("edit", vm, {disk: newDisk(storage, file || freeName(vm, storage, facts), gib)})},
 	{group: "Hardware", label: "Unplug a disk", ask: needing(askHardware, "disks", "The VM has no disk."),
 		note: "Unmount the disk in the guest first. Its image stays on the storage.",
 		fields: facts => [{...diskField(facts), value: facts.disks.at(-1).target}],
@@ -150,8 +152,9 @@ const VM_FORMS = [
 					"It starts even if it takes the room that the other VMs need after the loss of a host."},
 			{...SWITCH_OFF, when: ({where}) => where === "here" && !isOff(vm)}],
 		command: ({point, name, force}, vm) => onVms("restore", vm, {name, force, yes: Boolean(name)}, point),
-		loses: (values, vm, facts) => values.where === "here" && `The disks will lose all changes, also of their size, since ${findPoint(values, facts)}. ` +
-			"They are saved as a snapshot first. A running VM will be shut down, and started again."},
+		/* Only the dry run knows whether the disks can be saved first, and its notes say so. */
+		loses: (values, vm, facts) => !values.name && `The disks will lose all changes, also of their size, since ${findPoint(values, facts)}. ` +
+			"A running VM will be shut down, and started again."},
 	{group: "Backups", label: "Restore points", shows: vm => onVms("points", vm)},
 
 	{group: "VM", label: "Clone", note: "The cluster starts another VM with copies of the disks and with new MAC addresses.",

@@ -22,7 +22,8 @@ function socketOf(command) {
 
 class VmScreen {
 	constructor(vm, RFB) {
-		Object.assign(this, {RFB, key: keyOfVm(vm), wait_ms: RECONNECT_MS});
+		Object.assign(this, {RFB, key: keyOfVm(vm), name: vm.name, wait_ms: RECONNECT_MS});
+		this.isNameUnique = this.namesakes().length === 1;
 		this.title = make("h2", {id: "screen-title"});
 		this.line = make("code.dim");
 		this.state = make("span.small", {role: "status"});
@@ -52,13 +53,25 @@ class VmScreen {
 		}
 	}
 
+	namesakes() {
+		return page.status.vms.filter(one => one.name === this.name);
+	}
+
+	/* The key changes when a VM is imported, or migrates without a resource.  Two hosts may each have a VM of one name. */
+	findVm() {
+		const namesakes = this.namesakes();
+
+		return page.status.vms.find(one => keyOfVm(one) === this.key) ?? (this.isNameUnique && namesakes.length === 1 ? namesakes[0] : null);
+	}
+
 	/* It is called with each new status.  A host that has died closes no connection, so the VM's new host is the only sign. */
 	update() {
-		const vm = page.status.vms.find(one => keyOfVm(one) === this.key);
+		const vm = this.findVm();
 
 		if (!vm?.host || vm.state === "stopped") {
 			this.client?.disconnect();
-			fill(this.state, marked("off", "The VM does not run. The screen comes back when it does."));
+			fill(this.state, marked("off", vm ? "The VM does not run. The screen comes back when it does." :
+				"The status no longer lists this VM. If it was renamed, open its screen again."));
 		} else if (!this.client && !this.timer) {
 			this.connect(vm);
 		} else if (vm.host !== this.host) {
