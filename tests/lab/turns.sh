@@ -82,9 +82,17 @@ others_go_between_the_steps_of_a_drain() {
 before_cibadmin() { # NAME LINE: that command runs the line before each cibadmin.
 	printf '#!/bin/sh\n%s\nexec /usr/sbin/cibadmin "$@"\n' "$2" | install -D /dev/stdin "$SAN/$1.bin/cibadmin"
 }
-hold_turn() { # NAME VM: an edit on node2 keeps the VM's turn until $SAN/NAME.released exists.
-	before_cibadmin "$1" "! mkdir /srv/$1.holds 2>&- || until [ -e /srv/$1.released ]; do sleep 0.2; done"
-	begin "$1" node2 vm edit "$2" --priority 1
+# hold_turn NAME VM: an edit on node2 keeps the VM's turn until $SAN/NAME.released exists.
+# The edit would give a blocked cibadmin up after 30 s, so it blocks on a pipe that is full (64 KiB, see pipe(7)).
+hold_turn() {
+	install -D /dev/stdin "$SAN/$1.bin/vrms" <<-END
+		#!/bin/bash
+		exec > >(until [ -e /srv/$1.released ]; do sleep 0.2; done; tr -d '\0')
+		head -c 65536 /dev/zero
+		exec $(in_node node2 sh -c 'command -v vrms') "\$@"
+	END
+	before_cibadmin "$1" ": >/srv/$1.holds"
+	begin "$1" node2 vm edit "$2" --priority 1 --verbose
 	wait_until 60 "an edit of $2 has its turn" test -e "$SAN/$1.holds"
 }
 a_drain_keeps_its_place_in_the_line() {
@@ -110,7 +118,6 @@ stop_daemon() { # HOST
 a_slow_answer_ends_no_turn() {
 	local host
 	hold_turn slow idle2
-	in_node node2 kill -STOP "$(<"$SAN/slow.pid")" # Otherwise it would give its cibadmin up.
 	before_cibadmin patient '[ -e /srv/slow.released ] || : >/srv/slow-overtaken'
 	begin patient node1 vm edit idle2 --priority 0
 	wait_until 60 "another edit waits" says patient 'waiting for "vrms vm edit idle2"'
@@ -126,7 +133,7 @@ a_slow_answer_ends_no_turn() {
 	done
 	says patient 'waiting for vrmsd on node2'
 	touch "$SAN/slow.released"
-	kill_it slow node2
+	succeeds slow
 	succeeds patient
 	test ! -e "$SAN/slow-overtaken"
 }
