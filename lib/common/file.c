@@ -22,7 +22,7 @@ void vrms_closep(int *fd)
 }
 
 /* Reads to the end, because fstat() gives a file in /proc the size 0. */
-static int read_all(int fd, size_t size_max, char **ret_text, size_t *ret_size)
+int vrms_file_read_all(int fd, size_t size_max, char **ret_text, size_t *ret_size)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
@@ -72,7 +72,7 @@ int vrms_file_read(const char *path, size_t size_max, char **ret_text, size_t *r
 	if (fd < 0) {
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
-	int rc = read_all(fd, size_max, ret_text, &size);
+	int rc = vrms_file_read_all(fd, size_max, ret_text, &size);
 	if (rc == -EFBIG) {
 		return vrms_error_set(error, rc, "%s: larger than %zu bytes", path, size_max);
 	}

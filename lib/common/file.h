@@ -26,6 +26,10 @@ VRMS_MUST_CHECK int vrms_file_read(const char *path, size_t size_max, char **ret
  * the caller frees, or NULL. */
 char *vrms_file_load(size_t size_max, const char *format, ...) VRMS_PRINTF(2, 3);
 
+/* Reads a descriptor to its end as vrms_file_read() does, and goes on after a signal.  `ret_size`
+ * must not be NULL.  Returns 0 or a negative errno. */
+VRMS_MUST_CHECK int vrms_file_read_all(int fd, size_t size_max, char **ret_text, size_t *ret_size);
+
 /* Writes all bytes to a descriptor that blocks.  Returns 0 or a negative errno. */
 VRMS_MUST_CHECK int vrms_file_write_all(int fd, const char *data, size_t size);
 

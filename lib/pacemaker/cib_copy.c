@@ -3,7 +3,7 @@
 
 #include <errno.h>
 #include <libxml/xmlIO.h>
-#include <stdio.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -147,19 +147,16 @@ char *vrms_cib_copy_text(enum vrms_cib_socket which)
 {
 	static const char end[] = "</cib>";
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int fd = connect_to(which, 0);
-	FILE *in = fd < 0 ? NULL : fdopen(fd, "r");
-	size_t room = 0;
+	int fd VRMS_CLEANUP(vrms_closep) = connect_to(which, 0);
+	size_t bytes = 0;
 
-	if (in == NULL) {
-		vrms_closep(&fd);
+	/* The kernel never restarts a read that has a time-out (signal(7)), and stdio would take
+	 * the interruption for the end. */
+	if (fd < 0 || vrms_file_read_all(fd, SIZE_MAX, &text, &bytes) < 0) {
 		return NULL;
 	}
-	ssize_t bytes = getdelim(&text, &room, '\0', in);
-
-	fclose(in);
 	/* A copy is truncated if the child that writes it is killed or too slow. */
-	return bytes >= (ssize_t)strlen(end) && strcmp(text + bytes - strlen(end), end) == 0
+	return bytes >= strlen(end) && strcmp(text + bytes - strlen(end), end) == 0
 		   ? VRMS_TAKE(text)
 		   : NULL;
 }

@@ -4,6 +4,7 @@ pacemaker_tests = \
 	tests/unit/pacemaker/test_cib \
 	tests/unit/pacemaker/test_cib_allowed \
 	tests/unit/pacemaker/test_cib_change \
+	tests/unit/pacemaker/test_cib_copy \
 	tests/unit/pacemaker/test_cib_definition \
 	tests/unit/pacemaker/test_cib_follow \
 	tests/unit/pacemaker/test_cib_site \
@@ -18,6 +19,7 @@ $(pacemaker_tests): LDADD = $(pacemaker_test_libs) $(CHECK_LIBS)
 $(pacemaker_tests): $(filter %.a,$(pacemaker_test_libs))
 
 tests_unit_pacemaker_test_cib_change_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_deadline_pause
+tests_unit_pacemaker_test_cib_copy_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket,--wrap=connect
 tests_unit_pacemaker_test_cib_follow_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=vrms_cib_copy_subscribe,--wrap=vrms_cib_copy_text,--wrap=vrms_cib_fetch_joined
 
