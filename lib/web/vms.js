@@ -77,6 +77,8 @@ function tellNextHost(vm) {
 }
 
 function tellBackup(row) {
+	if (page.status.backups && !page.status.backups.vms)
+		return "not known";
 	const age = row?.last_s ? ago(row.last_s) : row ? "none" : "\u2013";
 
 	return row?.alarms.length > 0 ? marked("warning", age, make("span.unseen", `, ${alarmWords(row)}`)) : age;

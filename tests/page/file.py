@@ -150,6 +150,12 @@ def a_fold_follows_its_trouble_and_the_reader():
     same(open_folds(), ["Fence devices"])
 
 
+def a_silent_repository_does_not_look_empty():
+    browser.open(scene("silent", 3, 3))
+    browser.value("page.status = structuredClone(page.status); page.status.backups = {slow: true, vms: null}; draw()")
+    same(browser.texts("tr.vm > :last-child"), ["not known"] * 3)
+
+
 def only_commands_can_be_copied():
     fixes = {"add a second level, a switched outlet or fence_vrms_scsi (vrms_luns(7))": [],
              "sbd does not run: enable it on each host": [],
@@ -237,6 +243,6 @@ run_cases(browser, a_sound_cluster_is_green, failures_share_one_scale, keys_do_w
           each_part_of_a_fail_over_has_the_right_name, an_offline_host_says_since_when,
           no_error_is_hidden_and_no_warning_has_a_tick,
           green_needs_the_doctors_word, a_fold_follows_its_trouble_and_the_reader, only_commands_can_be_copied,
-          a_roll_shows_its_progress_and_its_trouble,
+          a_silent_repository_does_not_look_empty, a_roll_shows_its_progress_and_its_trouble,
           a_forecast_names_who_finds_no_room, names_stay_text,
           a_thousand_vms_begin_near_the_top, of_many_hosts_those_in_trouble_come_first)
