@@ -58,11 +58,13 @@ coverage:
 	+$(if $(COVERAGE_ROWS),$(MAKE) $(AM_MAKEFLAGS) -C coverage check-lab LAB_ROWS='$(COVERAGE_ROWS)')
 	cd coverage && $(abs_top_srcdir)/tests/coverage.sh $(abs_top_srcdir)
 
-# bear sees only what is compiled, so the objects go first.
+# bear sees only what is compiled, so the objects go first.  The target "all" starts a second make, which under -j would
+# build the same archives as the first, so the tests' programs need a call of their own.
 compile_commands.json:
 	@command -v bear >/dev/null || { echo "make $@ needs the package bear" >&2; exit 1; }
 	+$(MAKE) $(AM_MAKEFLAGS) mostlyclean-compile
-	+bear --output $@ -- $(MAKE) $(AM_MAKEFLAGS) all $(check_LIBRARIES) $(check_PROGRAMS)
+	+bear --output $@ -- $(MAKE) $(AM_MAKEFLAGS) all
+	+bear --output $@ --append -- $(MAKE) $(AM_MAKEFLAGS) $(check_LIBRARIES) $(check_PROGRAMS)
 DISTCLEANFILES = compile_commands.json
 
 # The lab tests would build it themselves, but beside other labs.
