@@ -216,11 +216,13 @@ booted() {
 	wait_until 20 "the server has ended with its last client" nobody_serves
 	rm -r "$SAN/quick"
 
-	# Killed while it copies: the copy goes on by itself, and the server until then.  The copy of vdb takes 16 s.
-	(trap - ERR; backup boot bk@4 --output /srv/quick --rate 16M >"$DIR/words" 2>&1) &
+	# Killed while it copies: the copy goes on by itself, and the server until then.
+	# The rate does not count zeroes (mirror_iteration() in QEMU), and vdb has 20 MiB of data.
+	(trap - ERR; backup boot bk@4 --output /srv/quick --rate 1M >"$DIR/words" 2>&1) &
 	wait_until 60 "QEMU copies" copies
 	backup take bk >/dev/null # The copy steps aside, and boot goes on waiting for it.
-	pid=$(vm_exec pgrep -f 'vrms-backup boot bk' | tail -n 2 | head -n 1) # The last one makes the copy.
+	# The last of these processes makes the copy.
+	pid=$(vm_exec pgrep -f 'vrms-backup boot bk' | tail -n 2 | head -n 1) || fail "boot has ended: $(<"$DIR/words")"
 	vm_exec kill -KILL "$pid"
 	wait || :
 	copies || fail "the copy was over before the kill"
