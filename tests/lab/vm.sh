@@ -108,12 +108,13 @@ is_unharmed() { # NAME NODE QEMU_PID
 has_no_failure() { cib_lacks "//lrm_resource[@id='$1']/lrm_rsc_op[@rc-code=1]"; }
 
 # The migration cannot end while it is slow, so vm2 can only be back because it was aborted.
-power_cut_during_a_migration() { # VICTIM SOURCE TARGET
+power_cut_during_a_migration() { # VICTIM SOURCE TARGET [COMMAND...]: the command runs before the migration.
 	local victim=$1 from=$2 to=$3 pid before
 	ASK=$from
 	put_on vm1 "$from"
 	put_on vm2 "$victim"
 	pid=$(qemu_pid vm1 "$from") before=$(boots vm1)
+	"${@:4}"
 	slow_migrations_to "$to"
 	in_node "$ASK" crm_resource --resource vm1 --move --node "$to" >/dev/null 2>&1
 	wait_until 60 "vm1 migrates" is_copying vm1 "$from"
@@ -129,11 +130,22 @@ power_cut_during_a_migration() { # VICTIM SOURCE TARGET
 	in_node "$ASK" crm_resource --resource vm1 --clear >/dev/null
 	same "boots of vm1" "$before" "$(boots vm1)"
 }
+# The fence ends after the probe of vm1, so one transition has both the migration and the start of vm2 on its source.
+delay_the_fence() { # TARGET
+	in_node "$ASK" crm_resource --resource fence --set-parameter pcmk_delay_base --parameter-value 5s >/dev/null
+	in_node "$ASK" crm_resource --resource vm2 --ban --node "$1" >/dev/null 2>&1
+	in_node "$ASK" crm_resource --wait --timeout 60s
+}
+undo_the_delay() {
+	in_node "$ASK" crm_resource --resource fence --delete-parameter pcmk_delay_base >/dev/null
+	in_node "$ASK" crm_resource --resource vm2 --clear >/dev/null
+}
 third_node_lost_during_a_migration() {
 	local one other
 	read -r one other <<<"$(other_nodes "$(dc_node)")"
 	put_on vm1 "$other" # so that Pacemaker's history holds a migration in the other direction
-	power_cut_during_a_migration "$one" "$(dc_node)" "$other"
+	power_cut_during_a_migration "$one" "$(dc_node)" "$other" delay_the_fence "$other"
+	undo_the_delay
 }
 # The new DC does not wait, but it orders the migration a second time.
 dc_lost_during_a_migration() {
@@ -498,6 +510,7 @@ recover() { # what the cases leave behind when they fail half-way
 	lab wait
 	for node in node1 node2 node3; do fast_migrations_to $node 2>/dev/null; done
 	in_node node1 crm_resource --resource vm1 --clear >/dev/null 2>&1
+	undo_the_delay 2>/dev/null
 	in_node node1 crm_attribute --name maintenance-mode --delete >/dev/null 2>&1
 	in_node node1 crm_resource --cleanup >/dev/null 2>&1
 }

@@ -429,8 +429,9 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, struct vrms_error *error)
 	if (vm->has_run_here && !vrms_vm_retry_pause(vm, &journey.cluster) &&
 	    vrms_vm_destination_record(vm, vm->call->node, false) &&
 	    vrms_vm_refresh_after_others(vm, &journey.cluster, vm->call->node)) {
-		return vrms_error_set(
-		    error, -EAGAIN, "the migration was not begun, because the cluster has changed");
+		return vrms_error_set(error, -EAGAIN,
+				      "the migration was not begun, because the cluster has "
+				      "changed or a VM has to start first");
 	}
 	rc = vrms_vm_look_patiently(vm, look_until_ms(vm), &look, error);
 	if (rc < 0) {

@@ -7,6 +7,7 @@
 #include <libxml/xpath.h>
 #include <string.h>
 
+#include "common/format.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "tests/fakes/vm_world.h"
@@ -225,6 +226,48 @@ START_TEST(the_pause_between_attempts_grows_and_ends_at_a_change)
 	ck_assert_int_lt(world->now_ms, later.at_ms + 1000);
 	ck_assert(!fake_world_has_called(&world->local, "begin") &&
 		  find(FAILURE "[@attempts=7]") != NULL);
+}
+END_TEST
+
+START_TEST(a_migration_is_repeated_after_the_starts_for_which_it_was_aborted)
+{
+	static const struct {
+		const char *parent, *xml;
+		bool waits;
+	} rows[] = {
+	    {"//status", NODE("node3"), true},
+	    {"//resources", "<primitive id='db' type='Dummy'/>", false},
+	    {"//*[@id='db']",
+	     "<meta_attributes id='m'><nvpair name='target-role' "
+	     "value='Stopped'/></meta_attributes>",
+	     false},
+	    {"//*[@id='db']",
+	     "<meta_attributes id='m'><nvpair name='is-managed' value='false'/></meta_attributes>",
+	     false},
+	    {"//constraints", "<rsc_location id='b' rsc='db' node='node1' score='-INFINITY'/>",
+	     false},
+	    {"//*[@id='of-node1']", STANDBY, false},
+	    {HISTORY("node2") "/..",
+	     "<lrm_resource id='db'>" OP("start", "5", "0", "") "</lrm_resource>", false},
+	    {"//status", "<lrm_resources id='vrms-failed-migration-web' lost-host=''/>", false},
+	    {"//status", "<lrm_resources id='vrms-failed-migration-web' time='1'/>", false},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		WORLD;
+
+		EXPECT("start", SUCCESS, 0);
+		modify("//resources", "<primitive id='db' type='VirtualMachine'/>");
+		modify("//status", "<lrm_resources id='vrms-failed-migration-web' source='node1' "
+				   "attempts='1' lost-host='node3'/>");
+		vrms_xml_set(find(FAILURE), "time",
+			     vrms_format("%lld", (long long)vrms_clock_date_s() - 60).text);
+		modify(rows[i].parent, rows[i].xml);
+		ck_assert_msg((run(world, "migrate_to") != VRMS_OCF_SUCCESS) == rows[i].waits &&
+				  refreshes == rows[i].waits &&
+				  fake_world_has_called(&world->local, "begin") != rows[i].waits,
+			      "row %zu", i);
+	}
 }
 END_TEST
 
@@ -565,6 +608,7 @@ UNIT_MAIN("agents_vm_refresh", a_monitor_that_follows_migrate_to_finds_no_failur
 	  only_an_undisturbed_success_is_reported,
 	  a_failure_is_recorded_and_ends_the_constraint_of_a_command,
 	  the_pause_between_attempts_grows_and_ends_at_a_change,
+	  a_migration_is_repeated_after_the_starts_for_which_it_was_aborted,
 	  no_copy_begins_without_a_record_or_libvirt_or_beside_another_migration,
 	  a_guest_that_has_failed_is_left_to_pacemaker,
 	  a_stop_spares_the_guest_of_an_unsettled_migration_once,
