@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "pacemaker/cib_migration.h"
 
+#include <errno.h>
+
 #include "common/parse.h"
 #include "common/word_list.h"
 #include "common/xml.h"
@@ -33,6 +35,7 @@ struct vrms_cib_failed_migration vrms_cib_failed_migration_read(const xmlNode *r
 	    .lost_host = vrms_xml_get(record, "lost-host") ?: "",
 	    .attempts = vrms_int_or(vrms_xml_get(record, "attempts"), 0, UINT32_MAX, 0),
 	    .time_s = vrms_int_or(vrms_xml_get(record, "time"), 0, UINT32_MAX, 0),
+	    .is_declined = vrms_xml_has(record, "declined", "true"),
 	};
 }
 
@@ -102,4 +105,69 @@ bool vrms_cib_may_have_stale_action(const struct vrms_cib *cib, int resource)
 		}
 	}
 	return vrms_cib_has_quorum(cib, false);
+}
+
+/* ---- starts that wait for a migration */
+
+static bool awaits_start(const struct vrms_cib *cib, int resource, int node)
+{
+	return vrms_cib_is_vm(cib, resource) && vrms_cib_host(cib, resource) == VRMS_CIB_NONE &&
+	       !vrms_cib_is_stopped(cib, resource) && vrms_cib_is_managed(cib, resource, node) &&
+	       vrms_cib_may_run(cib, resource, node) && !vrms_cib_is_barred(cib, resource, node);
+}
+
+struct demand {
+	const struct vrms_cib *cib;
+	int node;
+	const char *name; /* of the utilization attribute */
+	int64_t sum;
+};
+
+static int add_demand(void *context, const char *name, const char *value, int line)
+{
+	struct demand *demand = context;
+
+	(void)line;
+	demand->sum += vrms_text_is(name, demand->name) ? vrms_int_or(value, 0, INT32_MAX, 0) : 0;
+	return 0;
+}
+
+/* Returns -ENOSPC if the capacity is too small for what runs on the node and what may start there.
+ */
+static int check_capacity(void *context, const char *name, const char *value, int line)
+{
+	struct demand demand = *(struct demand *)context;
+
+	(void)line;
+	demand.name = name;
+	for (int i = 0; i < vrms_cib_resource_count(demand.cib); i++) {
+		const struct vrms_cib_run run = vrms_cib_run(demand.cib, i, demand.node);
+
+		if (run.is_running || run.is_busy || awaits_start(demand.cib, i, demand.node)) {
+			(void)!vrms_cib_resource_sizes(demand.cib, i, add_demand, &demand);
+		}
+	}
+	return demand.sum > vrms_int_or(value, 0, INT32_MAX, 0) ? -ENOSPC : 0;
+}
+
+bool vrms_cib_migration_delays_start(const struct vrms_cib *cib, int resource, int node)
+{
+	struct demand demand = {.cib = cib, .node = node};
+	bool does_one_wait = false;
+
+	if (resource == VRMS_CIB_NONE || node == VRMS_CIB_NONE ||
+	    !vrms_cib_takes_resources(vrms_cib_node(cib, node)) ||
+	    vrms_text_is(vrms_cib_property(cib, "placement-strategy") ?: "default", "default")) {
+		return false;
+	}
+	VRMS_EACH_VM (vm, cib) {
+		int host = vrms_cib_host(cib, vm);
+
+		if (vm != resource && host != VRMS_CIB_NONE &&
+		    vrms_cib_run(cib, vm, host).is_moving) {
+			return false;
+		}
+		does_one_wait = does_one_wait || awaits_start(cib, vm, node);
+	}
+	return does_one_wait && vrms_cib_node_sizes(cib, node, check_capacity, &demand) == 0;
 }

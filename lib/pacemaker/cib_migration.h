@@ -7,7 +7,7 @@
  *
  *     <lrm_resources id="vrms-migration-web" source="node1" target="node2" key="..."/>
  *     <lrm_resources id="vrms-failed-migration-web" source="node1" target="node2" attempts="2"
- *                    time="1798700000" reason="..." lost-host=""/>
+ *                    time="1798700000" reason="..." lost-host="" declined="false"/>
  *
  * The first says that the VM may run on `target` without Pacemaker's knowledge.  It exists from the
  * beginning of a migration until migrate_from or a probe has found the VM.  When a migration has
@@ -53,6 +53,7 @@ struct vrms_cib_failed_migration {
 	const char *lost_host; /* the host for whose loss the migration was aborted, or "" */
 	int64_t attempts;      /* the number of failures in a row; 0 if there is no record */
 	int64_t time_s;        /* the date of the last failure, by the source's clock */
+	bool is_declined; /* The agent has since declined an attempt, to let other VMs start. */
 };
 
 /* Returns the resource's record with that prefix, or NULL. */
@@ -66,6 +67,15 @@ struct vrms_cib_failed_migration vrms_cib_failed_migration_read(const xmlNode *r
  * certain to find the VM there again.  Otherwise it returns a constant clause that says why not.
  * Both indices may be VRMS_CIB_NONE. */
 const char *vrms_cib_refresh_obstacle(const struct vrms_cib *cib, int resource, int node);
+
+/* Returns whether a VM is down whose start may be waiting for this resource's migration away from
+ * the node.  With a placement-strategy, each start on a node waits for the stops there
+ * (pcmk__create_utilization_constraints() in lib/pacemaker/pcmk_sched_utilization.c).
+ *
+ * That wait is needed unless the node has room for all such VMs beside the resource, and it cannot
+ * be avoided while another VM migrates.  The result is false in both cases, and if an index is
+ * VRMS_CIB_NONE. */
+bool vrms_cib_migration_delays_start(const struct vrms_cib *cib, int resource, int node);
 
 /* Returns whether the VM may be refreshed, and has a pending action that cannot be running if the
  * DC is idle.  That holds only on a member, whose history loses the pending actions when it joins a

@@ -2,19 +2,16 @@
 #include "agents/vm/migration/retry.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "common/format.h"
 #include "common/parse.h"
 #include "common/xml.h"
-#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_hold.h"
 
 enum {
 	FIRST_PAUSE_S = 5,
-	FAIL_OVER_S = 5 * 60, /* A VM that is still down after this time may fit on no host. */
 	RED_ATTEMPTS = 3,
 	DOUBLINGS_MAX = 8,
 	PAUSE_PERCENT = 25,
@@ -37,27 +34,20 @@ static bool gives_way(const struct vrms_vm_cluster *cluster)
 	       cluster->is_target_leaving || cluster->is_connection_moving;
 }
 
-/* Pacemaker may order an aborted migration again in the transition that starts the lost host's VMs.
- * With a placement-strategy, each start on the source then waits until the migration has ended
- * (pcmk__create_utilization_constraints() in lib/pacemaker/pcmk_sched_utilization.c). */
-static bool may_delay_a_start(const struct vrms_vm *vm)
+/* Pacemaker then plans as if this VM were stopped, and begins the starts beside its probe.  That
+ * happens only once, because a start may also be waiting for something else. */
+static bool declines(const struct vrms_vm *vm, const struct vrms_cib_failed_migration *last)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = vrms_vm_cluster_read(vm);
-	int source = cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(cib, vm->call->node);
-
-	if (source == VRMS_CIB_NONE || !vrms_cib_takes_resources(vrms_cib_node(cib, source))) {
+	if (last->lost_host[0] == '\0' || last->is_declined) {
 		return false;
 	}
-	VRMS_EACH_VM (other, cib) {
-		int host = vrms_cib_host(cib, other);
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = vrms_vm_cluster_read(vm);
 
-		if ((host == VRMS_CIB_NONE || !vrms_cib_node(cib, host)->is_online) &&
-		    !vrms_cib_is_stopped(cib, other) && vrms_cib_is_managed(cib, other, source) &&
-		    vrms_cib_may_run(cib, other, source)) {
-			return true;
-		}
-	}
-	return false;
+	return cib != NULL &&
+	       vrms_cib_migration_delays_start(cib, vrms_cib_find_resource(cib, vm->call->instance),
+					       vrms_cib_find_node(cib, vm->call->node)) &&
+	       vrms_vm_cluster_record(vm, VRMS_CIB_FAILED_MIGRATION_PREFIX,
+				      VRMS_ARGV("declined", "true"));
 }
 
 bool vrms_vm_retry_pause(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
@@ -67,12 +57,12 @@ bool vrms_vm_retry_pause(const struct vrms_vm *vm, struct vrms_vm_cluster *clust
 	if (last.attempts == 0 || cluster->has_move_constraint) {
 		return true;
 	}
+	if (declines(vm, &last)) {
+		return false;
+	}
 	int64_t pause_s = MIN(FIRST_PAUSE_S << MIN(last.attempts - 1, DOUBLINGS_MAX),
 			      VRMS_CIB_MIGRATION_PAUSE_S_MAX);
-	int64_t age_s = vrms_clock_date_s() - last.time_s;
-	bool follows_loss = last.lost_host[0] != '\0' && llabs(age_s) < FAIL_OVER_S;
-	/* After a loss, the starts that wait for nothing begin during the pause. */
-	int64_t left_s = follows_loss ? pause_s : pause_s - MAX(0, age_s);
+	int64_t left_s = pause_s - MAX(0, vrms_clock_date_s() - last.time_s);
 	struct vrms_deadline deadline =
 	    vrms_deadline_at(vm->call->clock,
 			     vrms_vm_share_up_to_ms(vm, PAUSE_PERCENT, left_s * 1000));
@@ -83,7 +73,7 @@ bool vrms_vm_retry_pause(const struct vrms_vm *vm, struct vrms_vm_cluster *clust
 			return false;
 		}
 	}
-	return !follows_loss || !may_delay_a_start(vm);
+	return true;
 }
 
 bool vrms_vm_retry_is_exhausted(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster)
@@ -124,7 +114,7 @@ void vrms_vm_retry_note_failure(const struct vrms_vm *vm, const struct vrms_vm_c
 					       vm->call->migrate_target ?: "", "attempts",
 					       vrms_format("%lld", attempts).text, "time",
 					       vrms_format("%lld", date_s).text, "reason", value,
-					       "lost-host", lost_host));
+					       "lost-host", lost_host, "declined", "false"));
 	if (cluster->has_move_constraint) {
 		vrms_vm_cluster_delete(vm,
 				       "/cib/configuration/constraints/*[@id='" VRMS_CIB_MOVE_PREFIX

@@ -12,7 +12,8 @@
 
 /* Waits until the next attempt is due, unless a command of vrms has asked for it.  Returns false as
  * soon as the cluster changes, because Pacemaker cannot react while this action runs.  It also
- * returns false if the attempt could delay the fail-over for which the last one was aborted. */
+ * returns false once if the attempt could delay the fail-over for which the last one was aborted.
+ */
 bool vrms_vm_retry_pause(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster);
 
 /* Returns whether Pacemaker has to get this failure, so that it restarts the VM elsewhere.  That is

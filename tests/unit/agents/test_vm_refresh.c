@@ -7,7 +7,6 @@
 #include <libxml/xpath.h>
 #include <string.h>
 
-#include "common/format.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "tests/fakes/vm_world.h"
@@ -193,7 +192,9 @@ START_TEST(a_failure_is_recorded_and_ends_the_constraint_of_a_command)
 	modify("//constraints", "<rsc_location id='cli-prefer-web'/>");
 	fake_world_fail(&world->local, "begin", -EIO, "\"a\" <b> \xc3\xa4\n");
 	EXPECT("migrate_to", ERR_GENERIC, 1);
-	ck_assert_str_eq(vrms_xml_get(find(FAILURE "[@attempts=1][@target='node2']"), "reason"),
+	ck_assert_str_eq(vrms_xml_get(find(FAILURE
+					   "[@attempts=1][@target='node2'][@declined='false']"),
+				      "reason"),
 			 "'a' ?b? ???");
 	ck_assert(find("//*[@id='vrms-move-web']") == NULL &&
 		  find("//*[@id='cli-prefer-web']") != NULL);
@@ -229,44 +230,67 @@ START_TEST(the_pause_between_attempts_grows_and_ends_at_a_change)
 }
 END_TEST
 
-START_TEST(a_migration_is_repeated_after_the_starts_for_which_it_was_aborted)
+#define SIZE(id, mib)                                                              \
+	"<utilization id='" id "'><nvpair id='" id "-m' name='memory' value='" mib \
+	"'/></utilization>"
+#define META(name, value) \
+	"<meta_attributes id='m'><nvpair name='" name "' value='" value "'/></meta_attributes>"
+
+/* The migration of web was aborted for the loss of node3, whose VM db is still down. */
+static void lose_db(void)
+{
+	modify("//configuration", "<crm_config><cluster_property_set id='o'><nvpair id='strategy' "
+				  "name='placement-strategy' value='balanced'/>"
+				  "</cluster_property_set></crm_config>");
+	modify("//resources", "<primitive id='db' type='VirtualMachine'/>");
+	modify("//resources", "<primitive id='big' type='VirtualMachine'/>");
+	modify("//node[@id='node1']", SIZE("of-host", "8"));
+	modify("//primitive[@id='web']", SIZE("of-web", "4"));
+	modify("//primitive[@id='db']", SIZE("of-db", "4"));
+	modify("//primitive[@id='big']", SIZE("of-big", "4"));
+	modify(HISTORY("node1"), OP("start", "5", "0", ""));
+	modify(HISTORY("node2") "/..",
+	       "<lrm_resource id='big'>" OP("start", "5", "0", "") "</lrm_resource>");
+	modify("//status", "<lrm_resources id='vrms-failed-migration-web' source='node1' "
+			   "attempts='1' lost-host='node3' time='4000000000'/>");
+}
+
+START_TEST(a_repeated_migration_is_declined_once_for_a_start_that_has_room)
 {
 	static const struct {
 		const char *parent, *xml;
-		bool waits;
+		bool is_declined;
 	} rows[] = {
 	    {"//status", NODE("node3"), true},
+	    {"//*[@id='o']", "<nvpair id='strategy' value='default'/>", false},
+	    {"//*[@id='of-host']", "<nvpair id='of-host-m' value='7'/>", false},
 	    {"//resources", "<primitive id='db' type='Dummy'/>", false},
-	    {"//*[@id='db']",
-	     "<meta_attributes id='m'><nvpair name='target-role' "
-	     "value='Stopped'/></meta_attributes>",
-	     false},
-	    {"//*[@id='db']",
-	     "<meta_attributes id='m'><nvpair name='is-managed' value='false'/></meta_attributes>",
-	     false},
+	    {"//*[@id='db']", META("target-role", "Stopped"), false},
+	    {"//*[@id='db']", META("is-managed", "false"), false},
 	    {"//constraints", "<rsc_location id='b' rsc='db' node='node1' score='-INFINITY'/>",
 	     false},
+	    {"//*[@id='of-node1']",
+	     "<nvpair id='f' name='fail-count-db#start_0' value='INFINITY'/>", false},
 	    {"//*[@id='of-node1']", STANDBY, false},
-	    {HISTORY("node2") "/..",
+	    {"//node_state[@id='node2']/lrm/*",
 	     "<lrm_resource id='db'>" OP("start", "5", "0", "") "</lrm_resource>", false},
+	    {"//lrm_resource[@id='big']",
+	     "<lrm_rsc_op id='p' interval='0' operation='migrate_to' call-id='-1' op-status='-1'/>",
+	     false},
 	    {"//status", "<lrm_resources id='vrms-failed-migration-web' lost-host=''/>", false},
-	    {"//status", "<lrm_resources id='vrms-failed-migration-web' time='1'/>", false},
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
 		WORLD;
 
 		EXPECT("start", SUCCESS, 0);
-		modify("//resources", "<primitive id='db' type='VirtualMachine'/>");
-		modify("//status", "<lrm_resources id='vrms-failed-migration-web' source='node1' "
-				   "attempts='1' lost-host='node3'/>");
-		vrms_xml_set(find(FAILURE), "time",
-			     vrms_format("%lld", (long long)vrms_clock_date_s() - 60).text);
+		lose_db();
 		modify(rows[i].parent, rows[i].xml);
-		ck_assert_msg((run(world, "migrate_to") != VRMS_OCF_SUCCESS) == rows[i].waits &&
-				  refreshes == rows[i].waits &&
-				  fake_world_has_called(&world->local, "begin") != rows[i].waits,
-			      "row %zu", i);
+		if (rows[i].is_declined) {
+			EXPECT("migrate_to", ERR_GENERIC, 1);
+			ck_assert(!fake_world_has_called(&world->local, "begin"));
+		}
+		ck_assert_msg(run(world, "migrate_to") == VRMS_OCF_SUCCESS, "row %zu", i);
 	}
 }
 END_TEST
@@ -608,7 +632,7 @@ UNIT_MAIN("agents_vm_refresh", a_monitor_that_follows_migrate_to_finds_no_failur
 	  only_an_undisturbed_success_is_reported,
 	  a_failure_is_recorded_and_ends_the_constraint_of_a_command,
 	  the_pause_between_attempts_grows_and_ends_at_a_change,
-	  a_migration_is_repeated_after_the_starts_for_which_it_was_aborted,
+	  a_repeated_migration_is_declined_once_for_a_start_that_has_room,
 	  no_copy_begins_without_a_record_or_libvirt_or_beside_another_migration,
 	  a_guest_that_has_failed_is_left_to_pacemaker,
 	  a_stop_spares_the_guest_of_an_unsettled_migration_once,
