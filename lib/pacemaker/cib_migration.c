@@ -116,6 +116,14 @@ static bool awaits_start(const struct vrms_cib *cib, int resource, int node)
 	       vrms_cib_may_run(cib, resource, node) && !vrms_cib_is_barred(cib, resource, node);
 }
 
+static bool may_move(const struct vrms_cib *cib, int resource)
+{
+	int host = vrms_cib_host(cib, resource);
+
+	return host != VRMS_CIB_NONE && (vrms_cib_run(cib, resource, host).is_moving ||
+					 !vrms_cib_takes_resources(vrms_cib_node(cib, host)));
+}
+
 struct demand {
 	const struct vrms_cib *cib;
 	int node;
@@ -161,10 +169,7 @@ bool vrms_cib_migration_delays_start(const struct vrms_cib *cib, int resource, i
 		return false;
 	}
 	VRMS_EACH_VM (vm, cib) {
-		int host = vrms_cib_host(cib, vm);
-
-		if (vm != resource && host != VRMS_CIB_NONE &&
-		    vrms_cib_run(cib, vm, host).is_moving) {
+		if (vm != resource && may_move(cib, vm)) {
 			return false;
 		}
 		does_one_wait = does_one_wait || awaits_start(cib, vm, node);

@@ -72,9 +72,9 @@ const char *vrms_cib_refresh_obstacle(const struct vrms_cib *cib, int resource, 
  * the node.  With a placement-strategy, each start on a node waits for the stops there
  * (pcmk__create_utilization_constraints() in lib/pacemaker/pcmk_sched_utilization.c).
  *
- * That wait is needed unless the node has room for all such VMs beside the resource, and it cannot
- * be avoided while another VM migrates.  The result is false in both cases, and if an index is
- * VRMS_CIB_NONE. */
+ * The result is false unless the node has room for all such VMs beside the resource, because the
+ * wait is needed then.  It is also false while another VM migrates or may have to leave its host,
+ * and if an index is VRMS_CIB_NONE. */
 bool vrms_cib_migration_delays_start(const struct vrms_cib *cib, int resource, int node);
 
 /* Returns whether the VM may be refreshed, and has a pending action that cannot be running if the

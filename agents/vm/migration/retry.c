@@ -34,8 +34,9 @@ static bool gives_way(const struct vrms_vm_cluster *cluster)
 	       cluster->is_target_leaving || cluster->is_connection_moving;
 }
 
-/* Pacemaker then plans as if this VM were stopped, and begins the starts beside its probe.  That
- * happens only once, because a start may also be waiting for something else. */
+/* A declined attempt ends in a refresh, after which Pacemaker plans as if this VM were stopped and
+ * begins the starts beside its probe.  The agent declines only once, because a start may also be
+ * waiting for something else. */
 static bool declines(const struct vrms_vm *vm, const struct vrms_cib_failed_migration *last)
 {
 	if (last->lost_host[0] == '\0' || last->is_declined) {

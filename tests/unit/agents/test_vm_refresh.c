@@ -272,6 +272,8 @@ START_TEST(a_repeated_migration_is_declined_once_for_a_start_that_has_room)
 	    {"//*[@id='of-node1']",
 	     "<nvpair id='f' name='fail-count-db#start_0' value='INFINITY'/>", false},
 	    {"//*[@id='of-node1']", STANDBY, false},
+	    {"//*[@id='of-node2']", STANDBY, false},
+	    {"//status", "<node_state id='node2' in_ccm='false' crmd='offline'/>", false},
 	    {"//node_state[@id='node2']/lrm/*",
 	     "<lrm_resource id='db'>" OP("start", "5", "0", "") "</lrm_resource>", false},
 	    {"//lrm_resource[@id='big']",
