@@ -10,20 +10,32 @@
 
 enum { RUN_MS = 60000, LIMIT_S = 15 * 60 };
 
-static void step_announced(struct vrms_task *task, const char *path, bool has_new_cib)
+/* Takes a step, and stores the progress in the file unless nothing is left to do. */
+static bool goes_on(struct vrms_task *task, struct vrms_managed_vm *vm, const char *path)
 {
 	json_auto_t *progress = json_load_file(path, 0, NULL) ?: json_object();
+
+	if (vm == NULL || !vrms_move_disk_step(task, vm, progress)) {
+		return false;
+	}
+	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(progress, 0);
+
+	(void)!vrms_file_write_text(path, text ?: "", 0644, NULL);
+	return true;
+}
+
+static void step_announced(struct vrms_task *task, const char *path, bool has_new_cib)
+{
 	struct vrms_managed_vm *vm = task->vms;
 
 	while (vm != NULL && strcmp(vrms_format(VRMS_MOVE_PROGRESS_PATH, vm->id).text, path) != 0) {
 		vm = vm->next;
 	}
-	if (vm != NULL && vrms_move_disk_step(task, vm, progress)) {
-		char *text VRMS_CLEANUP(vrms_freep) = json_dumps(progress, 0);
-
-		(void)!vrms_file_write_text(path, text ?: "", 0644, NULL);
-	} else if (vm != NULL || has_new_cib) {
+	if (!goes_on(task, vm, path) && (vm != NULL || has_new_cib)) {
 		unlink(path);
+		/* Whoever has announced more work during that step has found the file there, and
+		 * has left no other trace.  From now on an announcement creates the file again. */
+		(void)goes_on(task, vm, path);
 	}
 }
 

@@ -179,14 +179,18 @@ outlasts_crashes() {
 	has_no_record
 }
 
+# Each start announces its move while vrmsd may still be in the last step of the one before.
 old_move_is_finished() {
-	vrms vm stop web
+	local name
 	cp "$(dirname "$0")/helpers/old_move.py" "$SAN"
-	in_node "$ASK" /srv/old_move.py /etc/vrms/vm/web.xml vda /srv/a/overlay.qcow2 rate=65536 "delete=$(image)"
-	vrms vm start web
-	wait_until 120 "the pull runs" job_is Pull
-	write 8 0
-	move --rate 0
+	for name in first second third overlay; do
+		vrms vm stop web
+		in_node "$ASK" /srv/old_move.py /etc/vrms/vm/web.xml vda "/srv/a/$name.qcow2" rate=65536 "delete=$(image)"
+		vrms vm start web
+		wait_until 120 "the pull runs" job_is Pull
+		write 8 0
+		move --rate 0
+	done
 	same "the images" "$SAN/a/overlay.qcow2" "$(find "$SAN"/[ab] -mindepth 1)"
 	has_data
 	has_no_record
