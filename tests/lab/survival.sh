@@ -16,7 +16,11 @@ set_up() {
 	mkdir -m 700 "$SAN/private"
 	truncate -s 1M "$SAN"/{data/web.raw,iso/web.iso,private/web.iso,other/web.raw,private/web.raw}
 	for node in "${NODES[@]}"; do in_node "$node" ip link add dmz type bridge; done
-	in_node node1 vrms setup --yes --plan keep
+	# If vrmsd checked the plan during one of the bans below, the status would be in doubt until its next check.
+	in_node node1 sh -c 'echo "plan = off" >>/etc/corosync/vrmsd.conf'
+	in_node node1 pkill -TERM -o -x vrmsd
+	start_vrmsd_again node1
+	in_node node1 vrms setup --yes
 	# A host that recovers from a missing mount would hide most of the states that follow.
 	in_node node1 crm_attribute --name vrms-sick-hosts --update false
 	vrms vm add web --yes --memory 16M --virt-type qemu --disk /srv/data/web.raw --iso /srv/iso/web.iso --net dmz \
@@ -86,7 +90,7 @@ promises_are_kept() {
 	RANDOM=${VRMS_SEED:-1}
 	for ((round = 1; round <= count; round++)); do
 		change
-		vrms_report checkup # vrmsd runs these two jobs too, but only after a while.
+		vrms_report checkup # On a site, vrmsd runs these two jobs after a while.
 		vrms_report plan --keep >/dev/null
 		report=$(vrms_report status)
 		say "$round: ${report%%$'\n'*}"
