@@ -24,6 +24,7 @@ is_back() { # NUMBER: of the host and its VM
 
 set_up() {
 	local n
+	in_node node3 vrms tune off # With a short token, a pause of the whole machine would be reported as a loss of hosts.
 	cp "$(dirname "$0")/../fakes/receivers.py" "$SAN"
 	in_node node3 setsid --fork sh -c "exec /srv/receivers.py /srv $RECEIVER </dev/null >/srv/receivers.log 2>&1"
 	for n in 1 2; do
@@ -121,7 +122,7 @@ secrets_stay_in_one_file() {
 	same "modes" "600 600 600" "$(stat -c %a "$DIR"/nodes/*/var/lib/vrms/notify.json | xargs)"
 }
 
-lab_up --nodes 3 --vrmsd --token 1000
+lab_up --nodes 3 --vrmsd --token 3000
 run_case set_up "every host can send"
 run_case power_cut "a power cut gives one message with its outcome"
 run_case sender_is_cut_and_receiver_away "a message outlives its sender and the absence of its receiver"
