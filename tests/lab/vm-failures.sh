@@ -232,6 +232,7 @@ no_false_report() {
 	in_node node1 crm_resource --resource vm2 --move --node "$other"
 	wait_until 60 "vm2 runs on $other" vm_is vm2 "$other" Started
 	in_node node1 crm_resource --resource vm2 --clear
+	at_rest
 	settled vm2
 	in_node node1 crm_resource --resource vm2 --restart --timeout 60s
 	settled vm2
@@ -414,7 +415,9 @@ virtual_domain() {
 	at=$(failures vmold)
 	in_node node1 crm_resource --resource vmold --move --node "$(node_of_others "$node")" >/dev/null 2>&1
 	wait_until 60 "vmold has moved" vm_is vmold "$(node_of_others "$node")" Started
+	at_rest
 	in_node node1 crm_resource --resource vmold --clear >/dev/null
+	at_rest # Without the constraint, the VM may migrate back.
 	in_node node1 crm_resource --resource vmold --restart --timeout 60s >/dev/null
 	settled vmold
 	same "reports after a migration and a restart" "$at" "$(failures vmold)"
