@@ -7,6 +7,7 @@ pacemaker_tests = \
 	tests/unit/pacemaker/test_cib_copy \
 	tests/unit/pacemaker/test_cib_definition \
 	tests/unit/pacemaker/test_cib_follow \
+	tests/unit/pacemaker/test_cib_migration \
 	tests/unit/pacemaker/test_cib_site \
 	tests/unit/pacemaker/test_cib_start_order \
 	tests/unit/pacemaker/test_effects \

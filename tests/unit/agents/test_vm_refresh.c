@@ -230,69 +230,20 @@ START_TEST(the_pause_between_attempts_grows_and_ends_at_a_change)
 }
 END_TEST
 
-#define SIZE(id, mib)                                                              \
-	"<utilization id='" id "'><nvpair id='" id "-m' name='memory' value='" mib \
-	"'/></utilization>"
-#define META(name, value) \
-	"<meta_attributes id='m'><nvpair name='" name "' value='" value "'/></meta_attributes>"
-
-/* The migration of web was aborted for the loss of node3, whose VM db is still down. */
-static void lose_db(void)
+START_TEST(a_migration_is_declined_once_after_the_loss_of_a_host)
 {
-	modify("//configuration", "<crm_config><cluster_property_set id='o'><nvpair id='strategy' "
-				  "name='placement-strategy' value='balanced'/>"
-				  "</cluster_property_set></crm_config>");
+	WORLD;
+
+	EXPECT("start", SUCCESS, 0);
+	modify("//configuration",
+	       "<crm_config><cluster_property_set><nvpair value='balanced' "
+	       "name='placement-strategy'/></cluster_property_set></crm_config>");
 	modify("//resources", "<primitive id='db' type='VirtualMachine'/>");
-	modify("//resources", "<primitive id='big' type='VirtualMachine'/>");
-	modify("//node[@id='node1']", SIZE("of-host", "8"));
-	modify("//primitive[@id='web']", SIZE("of-web", "4"));
-	modify("//primitive[@id='db']", SIZE("of-db", "4"));
-	modify("//primitive[@id='big']", SIZE("of-big", "4"));
-	modify(HISTORY("node1"), OP("start", "5", "0", ""));
-	modify(HISTORY("node2") "/..",
-	       "<lrm_resource id='big'>" OP("start", "5", "0", "") "</lrm_resource>");
-	modify("//status", "<lrm_resources id='vrms-failed-migration-web' source='node1' "
-			   "attempts='1' lost-host='node3' time='4000000000'/>");
-}
-
-START_TEST(a_repeated_migration_is_declined_once_for_a_start_that_has_room)
-{
-	static const struct {
-		const char *parent, *xml;
-		bool is_declined;
-	} rows[] = {
-	    {"//status", NODE("node3"), true},
-	    {"//*[@id='o']", "<nvpair id='strategy' value='default'/>", false},
-	    {"//*[@id='of-host']", "<nvpair id='of-host-m' value='7'/>", false},
-	    {"//resources", "<primitive id='db' type='Dummy'/>", false},
-	    {"//*[@id='db']", META("target-role", "Stopped"), false},
-	    {"//*[@id='db']", META("is-managed", "false"), false},
-	    {"//constraints", "<rsc_location id='b' rsc='db' node='node1' score='-INFINITY'/>",
-	     false},
-	    {"//*[@id='of-node1']",
-	     "<nvpair id='f' name='fail-count-db#start_0' value='INFINITY'/>", false},
-	    {"//*[@id='of-node1']", STANDBY, false},
-	    {"//*[@id='of-node2']", STANDBY, false},
-	    {"//status", "<node_state id='node2' in_ccm='false' crmd='offline'/>", false},
-	    {"//node_state[@id='node2']/lrm/*",
-	     "<lrm_resource id='db'>" OP("start", "5", "0", "") "</lrm_resource>", false},
-	    {"//lrm_resource[@id='big']",
-	     "<lrm_rsc_op id='p' interval='0' operation='migrate_to' call-id='-1' op-status='-1'/>",
-	     false},
-	    {"//status", "<lrm_resources id='vrms-failed-migration-web' lost-host=''/>", false},
-	};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
-		WORLD;
-
-		EXPECT("start", SUCCESS, 0);
-		lose_db();
-		modify(rows[i].parent, rows[i].xml);
-		if (rows[i].is_declined) {
-			EXPECT("migrate_to", ERR_GENERIC, 1);
-			ck_assert(!fake_world_has_called(&world->local, "begin"));
-		}
-		ck_assert_msg(run(world, "migrate_to") == VRMS_OCF_SUCCESS, "row %zu", i);
+	world->migration_rc = -EIO;
+	for (int attempt = 0; attempt < 4; attempt++) { /* The third one follows the loss. */
+		EXPECT("migrate_to", ERR_GENERIC, 1);
+		ck_assert(fake_world_has_called(&world->local, "begin") == (attempt != 2));
+		vrms_xml_set(find(FAILURE), "lost-host", attempt > 0 ? "node3" : "");
 	}
 }
 END_TEST
@@ -634,7 +585,7 @@ UNIT_MAIN("agents_vm_refresh", a_monitor_that_follows_migrate_to_finds_no_failur
 	  only_an_undisturbed_success_is_reported,
 	  a_failure_is_recorded_and_ends_the_constraint_of_a_command,
 	  the_pause_between_attempts_grows_and_ends_at_a_change,
-	  a_repeated_migration_is_declined_once_for_a_start_that_has_room,
+	  a_migration_is_declined_once_after_the_loss_of_a_host,
 	  no_copy_begins_without_a_record_or_libvirt_or_beside_another_migration,
 	  a_guest_that_has_failed_is_left_to_pacemaker,
 	  a_stop_spares_the_guest_of_an_unsettled_migration_once,
