@@ -161,8 +161,13 @@ static int check_services(struct vrms_vm *vm, const struct vrms_vm_look *look,
 			  struct vrms_error *error)
 {
 	vrms_vm_wait_take_over(vm, &look->domain);
-	/* A guest that waits for another VM, or still boots, cannot answer yet. */
+	/* A guest that waits for another VM, or still boots, cannot answer yet.  One that boots may
+	 * already write to a snapshot. */
 	if (vrms_vm_order_follow(vm, &look->domain)) {
+		if (look->domain.state == VIR_DOMAIN_RUNNING) {
+			vm->hypervisor->deadline_ms = answer_until_ms(vm);
+			(void)vrms_vm_note_overlays(vm, &look->domain);
+		}
 		return 0;
 	}
 	int rc = vrms_vm_hang_check(vm, look, error);

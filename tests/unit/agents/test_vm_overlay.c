@@ -138,6 +138,23 @@ START_TEST(a_snapshot_in_another_folder_is_known_after_a_monitor_or_a_stop)
 }
 END_TEST
 
+START_TEST(the_snapshot_of_a_guest_that_is_not_ready_yet_is_known_after_a_monitor)
+{
+	WORLD;
+	struct fake_domain *domain = fake_world_boot(world);
+
+	world->config.ready = "1h";
+	domain->start_mark.since_ms = 1;
+	take_snapshots(world);
+	ck_assert_int_eq(fake_world_run(world, "monitor", 90000), VRMS_OCF_SUCCESS);
+	ck_assert_ptr_nonnull(strstr(world->programs, "vm-wait web"));
+	fake_domain_end(domain);
+	world->has_process = false;
+	ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "far/tuesday");
+}
+END_TEST
+
 /* An earlier release left the link behind after a merge. */
 static void put_old_link(const struct fake_world *world)
 {
@@ -441,6 +458,7 @@ UNIT_MAIN("vm_overlay", a_network_disk_that_was_left_is_refused_until_the_vm_run
 	  a_merged_snapshot_in_a_left_over_definition_stops_no_start,
 	  neither_a_merged_snapshot_nor_the_scratch_file_of_a_backup_stops_a_start,
 	  a_snapshot_in_another_folder_is_known_after_a_monitor_or_a_stop,
+	  the_snapshot_of_a_guest_that_is_not_ready_yet_is_known_after_a_monitor,
 	  a_snapshot_that_only_libvirts_definition_knows_is_not_forgotten,
 	  a_snapshot_that_this_host_does_not_see_counts_and_a_deleted_one_does_not,
 	  a_snapshot_that_only_the_cib_knows_stops_a_start, a_merged_snapshot_leaves_the_cib,
