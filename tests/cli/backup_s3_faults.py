@@ -319,10 +319,11 @@ class Copies(CopyCase):
             subprocess.run(["qemu-img", "compare", "-q", "-F", form, "-f", "raw", "disk", f"new.{form}"],
                            cwd=self.work, check=True)
 
-    def test_a_copy_of_release_0_3_is_read_continued_and_pruned(self):
+    def read_continue_and_prune(self, commit):
         """The sample has a repository, its disk, and the versions that the release has stored on the day 0."""
         shutil.rmtree(self.repository)
-        subprocess.run(["tar", "-xf", pathlib.Path(__file__).with_name("bucket.tar.xz"), "-C", self.work], check=True)
+        samples = pathlib.Path(__file__).with_name("bucket.tar.xz")
+        subprocess.run(["tar", "-xf", samples, "-C", self.work, "--strip-components=1", commit], check=True)
         for row in json.loads((self.work / "versions.json").read_text()):
             self.bucket.versions[row["id"]] = Version(**{**row, "data": bytes.fromhex(row["data"])})
         self.bucket.numbers = itertools.count(5000)
@@ -338,6 +339,12 @@ class Copies(CopyCase):
         self.copy(first_day + 50)
         self.assertNotIn(old_state, self.states())
         self.assert_restores(disk)
+
+    def test_a_copy_of_release_0_3_is_read_continued_and_pruned(self):
+        self.read_continue_and_prune("c25928d1")
+
+    def test_a_copy_of_release_0_4_is_read_continued_and_pruned(self):
+        self.read_continue_and_prune("8e445f3b")
 
     def restore(self, fault, *options, status=0):
         """Returns the output and the restored bytes."""

@@ -47,7 +47,7 @@ repository() { # NAME OPTION...
 	expect 0 "bk@3" -- ./vrms-backup take bk --image "vdb=$work/disk" "$@"
 }
 
-for samples in "$work/180d742" "$work/5208029" "$work/c25928d1"; do
+for samples in "$work/180d742" "$work/5208029" "$work/c25928d1" "$work/8e445f3b"; do
 	area
 	journals
 	repository plain

@@ -1,9 +1,13 @@
 #!/bin/bash
-# The settings and the records of unfinished work that release 0.3.0 has left on a host and in the CIB open whole.
+# The settings and the records of unfinished work that the releases since 0.3.0 have left on a host and in the CIB open whole.
 # tests/lab/helpers/write-records.sh has made the samples, and says what happened.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2016 # for jq
 set -eu
+if [ -z "${VRMS_RELEASE:-}" ]; then # The samples of each release get their own namespaces.
+	VRMS_RELEASE=c25928d1 "$0"
+	VRMS_RELEASE=8e445f3b exec "$0"
+fi
 # shellcheck source=tests/cli/lib.sh
 . "${srcdir:=.}/tests/cli/lib.sh"
 needs "cibadmin jq libvirtd qemu-img xz" "pacemaker-cli-utils jq libvirt-daemon qemu-utils xz-utils"
@@ -11,8 +15,8 @@ grep -q '^localstatedir = /var$' Makefile || skip "the state directory is not in
 grep -q '^sysconfdir = /etc$' Makefile || skip "the settings are not in /etc"
 # shellcheck source=tests/fakes/stand_in.sh
 . "$srcdir/tests/fakes/stand_in.sh"
-tar xJf "$srcdir/tests/cli/releases.tar.xz" --no-same-owner --warning=no-timestamp -C "$work" c25928d1/records
-samples=$work/c25928d1/records
+tar xJf "$srcdir/tests/cli/releases.tar.xz" --no-same-owner --warning=no-timestamp -C "$work" "$VRMS_RELEASE/records"
+samples=$work/$VRMS_RELEASE/records
 
 # The samples take the places that they had.  The rest of /etc stays visible through links.
 mkdir "$work/etc" "$work/bin"
@@ -66,7 +70,7 @@ reads_as_before notify vrms notify list
 holds '.mode == "advise" and .threshold_pct == 77 and .rest_s == 7200' vrms rebalance --status
 holds '.roll | tostring | contains("status 7 on node3")' vrms status
 expect 0 "$(grep -o 'vm="lost",cause="planned".*' "$samples/read/metrics")" -- vrms metrics
-holds 'any(.findings[]; .id == "vm.start-list")' vrms doctor --facts-from "$samples/facts"
+holds 'any(.findings[]; .id == "vm.agent")' vrms doctor --facts-from "$samples/facts"
 expect 0 vrms-setup-record -- vrms setup --undo --dry-run
 expect 0 'bus="sata"' e1000e -- vrms vm edit win --no-virtio --dry-run --force
 

@@ -96,7 +96,9 @@ snapshots() {
 	for vm in db app; do
 		in_node "$(vm_node "$vm")" virsh snapshot-create-as "$vm" --disk-only --no-metadata --diskspec "vda,file=/srv/source/$vm top"
 	done
-	vrms vm stop --force --yes app db # The monitor does not look at the disks of a guest that is not ready.
+	for vm in app db; do # The agent looks at the disks before it stops a VM.
+		in_node node1 crm_resource --resource "$vm" --meta --set-parameter target-role --parameter-value Stopped
+	done
 	wait_until 180 "the agent has recorded the volume's overlay" cib_has "//*[@name='vrms-overlays']"
 	wait_until 180 "the agent has linked the file's overlay" test -L "$SAN/disk/db.qcow2.vrms-overlay"
 	keep node1 'srv/disk/db*' 'srv/disk/win*' srv/source
