@@ -1,7 +1,7 @@
 #!/bin/sh
 # build.sh RELEASE TARBALL DIRECTORY - makes what check.sh boots, for Debian 12 or 13.  Needs root.
 #   DIRECTORY/new    the packages of the tarball
-#   DIRECTORY/old    the packages of the last release
+#   DIRECTORY/old-*  the packages of the last release
 #   DIRECTORY/host   a Debian system with all that our packages depend on or recommend, and without them
 # apt installs those dependencies here, because that would take hours under emulation.
 # Only "new" is made again at each run.  Remove DIRECTORY to get Debian's latest packages.
@@ -44,17 +44,17 @@ cp "$tarball" "$directory/build/src"
 tar -xf "$tarball" -C "$directory/build/src" --strip-components=1 --wildcards '*/packaging'
 build_packages new "packaging/deb.sh $(basename "$tarball") deb"
 
-if [ ! -d "$directory/old" ]; then
+if [ ! -d "$directory/old-$LAST_RELEASE" ]; then
 	empty_sources
 	git -C "$top" archive --output "$directory/old.tar" "$LAST_RELEASE"
 	tar -xf "$directory/old.tar" -C "$directory/build/src"
-	build_packages old "./autogen.sh; ./configure -q; make -s deb"
+	build_packages "old-$LAST_RELEASE" "./autogen.sh; ./configure -q; make -s deb"
 fi
 
 new_root host "$(echo "$SYSTEM" | xargs)"
 rm -rf "$directory/host/root/packages" "$directory/host/root/old-packages"
 cp -r "$directory/new" "$directory/host/root/packages"
-cp -r "$directory/old" "$directory/host/root/old-packages"
+cp -r "$directory/old-$LAST_RELEASE" "$directory/host/root/old-packages"
 inside host "apt-get install -qy \$(apt-get install --simulate --install-recommends \
 	/root/packages/vrms_* /root/packages/vrmsd_* /root/packages/vrms-[abs]* | awk '/^Inst / && \$2 !~ /^vrms/ { print \$2 }') \
 	--no-install-recommends; apt-get clean"

@@ -20,6 +20,7 @@ ASK=$THIRD # It stays up.
 old_stage=$("$(dirname "$0")/helpers/build-release.sh" "$RELEASE") || exit
 
 is_0_2() { [ "$("$old_stage/usr/sbin/vrmsd" -V)" = "vrmsd 0.2.0" ]; }
+is_before_0_4() { "$old_stage/usr/sbin/vrmsd" -V | matches '^vrmsd 0\.[1-3]\.'; }
 runs_stage() { in_node "$1" cat /usr/sbin/vrmsd | cmp - "$2/usr/sbin/vrmsd"; } # HOST STAGE
 on() { in_node "$1" vrms "${@:2}"; } # HOST WORD...
 hears_all() { # HOST
@@ -45,7 +46,9 @@ runs_with() { contains "the memory of bk" "$(in_node "$(host_of bk)" virsh domin
 # The guest counts on vda.  The data disks vdb and vdc are qcow2, because the releases name the
 # bitmaps of several disks differently.  $SAN/DISK.raw gets the same writes as the disk.
 set_up() {
-	local disk
+	local disk setting=(--get-parameter backup)
+	! is_before_0_4 || setting=(--meta --get-parameter vrms-backup)
+	lend_lab_program "$OLD"
 	runs_stage "$OLD" "$old_stage"
 	runs_stage "$NEW" "$VRMS_LAB_STAGE"
 	on "$THIRD" tune off
@@ -61,7 +64,7 @@ file='/srv/disk/bk-$disk.qcow2'/><target dev='$disk' bus='virtio'/><alias name='
 	on "$NEW" vm add /srv/vm/bk.xml --yes --prefer "$OLD" --no-agent --param migration_transport=tcp
 	await_copy "$NEW" "$ASK"
 	same "the host of bk" "$OLD" "$(host_of bk)"
-	same "the backups as the old host reads them" daily "$(in_node "$OLD" crm_resource --resource bk --meta --get-parameter vrms-backup)"
+	same "the backups as the old host reads them" daily "$(in_node "$OLD" crm_resource --resource bk "${setting[@]}")"
 	wait_until 60 "the guest counts" booted_beyond bk 0
 }
 
@@ -171,6 +174,61 @@ backups() {
 	done
 }
 
+has_backup_job() { in_node "$1" virsh domjobinfo "of-$1" | matches Backup; } # HOST
+# Each VM has the name of its host, and each point has its own byte.  One backup is slow.  The other host meanwhile begins
+# a backup and a prune.  Only the old host's backup makes the other one wait.
+backups_at_once() {
+	local slow host vm number=0
+	for host in "$OLD" "$NEW"; do
+		ASK=$host add_vm "of-$host" --only "$host" --backup no --param force_stop=true
+		await_copy "$host" "$ASK"
+	done
+	for slow in "$OLD" "$NEW"; do
+		number=$((number + 1))
+		for host in "$OLD" "$NEW"; do write_live "of-$host" "${host#node}$number" 0 4M; done
+		on "$slow" backup take "of-$slow" --mode full --rate 128K &
+		wait_until 60 "$slow reads its VM" has_backup_job "$slow"
+		host=$([ "$slow" = "$OLD" ] && echo "$NEW" || echo "$OLD")
+		on "$host" backup take "of-$host" --mode full
+		[ "$slow" = "$OLD" ] || has_backup_job "$slow"
+		on "$host" backup prune --keep-last 10 --min-live 0 --lock-wait 5min
+		wait $!
+	done
+	for host in "$OLD" "$NEW"; do
+		on "$host" backup verify
+		for vm in "of-$OLD" "of-$NEW"; do
+			for number in 1 2; do
+				on "$host" backup restore "$vm@$number" --disk vda=/srv/restored --format raw --overwrite >/dev/null
+				qemu-io -f raw -c "read -q -P ${vm#of-node}$number 0 4M" "$SAN/restored"
+			done
+		done
+	done
+	for host in "$OLD" "$NEW"; do on "$host" vm remove --force --yes "of-$host"; done
+}
+
+is_pulled() { in_node "$(host_of "$1")" virsh blockjob "$1" vda 2>&1 | matches Pull; } # VM
+begun_move() {
+	mkdir "$SAN/moved"
+	ASK=$OLD add_vm moving --only "$OLD,$NEW" --prefer "$OLD" --backup no --param force_stop=true --param migrate_options=--unsafe
+	await_copy "$OLD" "$ASK"
+	write_live moving 1 0 64M
+	on "$OLD" vm move-disk --yes moving --to /srv/moved --delete-old --rate 64K --no-wait
+	wait_until 120 "the old host copies the disk" is_pulled moving
+	write_live moving 2 62M
+	on "$NEW" vm migrate --yes moving "$NEW"
+	await_copy "$NEW" "$ASK"
+	wait_until 120 "the new host goes on with the copy" is_pulled moving
+	same "the host of the VM" "$NEW" "$(host_of moving)"
+	write_live moving 3 63M
+	on "$NEW" vm move-disk --yes moving --rate 0
+	lacks moving volumes
+	on "$OLD" vm migrate --yes moving "$OLD"
+	on "$OLD" vm stop moving
+	lacks backing qemu-img info "$SAN"/moved/moving-*
+	qemu-io -r -c 'read -q -P 1 0 62M' -c 'read -q -P 2 62M 1M' -c 'read -q -P 3 63M 1M' "$SAN"/moved/moving-*
+	on "$OLD" vm remove --yes moving
+}
+
 definitions() {
 	on "$NEW" vm edit bk --yes --memory 24M
 	is_defined_with 24
@@ -192,9 +250,6 @@ definitions() {
 
 storage_lock() {
 	local host
-	# The lab's stand-in for lvm runs vrms-lab, which the old stage does not have.
-	cp "$PROGRAM" "$SAN/vrms-lab"
-	in_node "$OLD" ln -s /srv/vrms-lab /run/vrms-lab/bin
 	for host in "$OLD" "$NEW"; do
 		hold_lock "$host" "of-$host"
 		ASK=$([ "$host" = "$OLD" ] && echo "$NEW" || echo "$OLD") waits_for "$host has the lock"
@@ -263,6 +318,8 @@ is_0_2 || run_case disturbed_migration "a change during a migration to the old h
 run_case backups "both releases continue each other's backups, and restore all points"
 run_case definitions "a change of a definition on either release reaches the other"
 run_case storage_lock "each release waits while the other has the storage lock"
+is_before_0_4 || run_case backups_at_once "both releases back up into one repository at the same time, and prune it"
+is_before_0_4 || run_case begun_move "a new host finishes the move of a disk that the old host has begun"
 ! is_0_2 || run_case lun_is_taken_out "a lost LUN stays in its group while a host runs 0.2.0"
 run_case old_host_dies "a VM fails over from the old host, which catches up when it returns"
 run_case new_host_dies "a VM fails over to the old host, whose changes reach the host that returns"

@@ -19,6 +19,13 @@ hide() { in_node "$1" mv "$LUN$2" "/dev/aside$2"; } # NODE NUMBER
 show() { in_node "$1" mv "/dev/aside$2" "$LUN$2"; }
 journal() { cat "$DIR/nodes/$1/var/log/vrms/"*.jsonl; }
 
+# The lab's stand-in for lvm runs vrms-lab, which the stage of an earlier release does not have.
+lend_lab_program() { # NODE...
+	local node
+	cp "$PROGRAM" "$SAN/vrms-lab"
+	for node; do in_node "$node" ln -s /srv/vrms-lab /run/vrms-lab/bin; done
+}
+
 group_is_sound() {
 	by_hand vgck san
 	by_hand lvs --noheadings -o seg_pe_ranges san | sed 's/:\([0-9]*\)-/ \1 /' | sort -k1,1 -k2,2n |
@@ -32,9 +39,9 @@ add_vm() { # NAME OPTION...
 	vrms vm add "$@" --yes --memory 32M --virt-type qemu --disk vda=64M --no-agent \
 		--param migration_transport=tcp | tail -n 1
 }
-write_live() { # VM BYTE OFFSET: a MiB, by its QEMU
+write_live() { # VM BYTE OFFSET [LENGTH]: by its QEMU, usually a MiB
 	local command
-	for command in "write -P $2 $3 1M" flush; do
+	for command in "write -P $2 $3 ${4:-1M}" flush; do
 		in_node "$(host_of "$1")" virsh -q qemu-monitor-command --hmp "$1" \
 			"qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend \"$command\"" >/dev/null || return
 	done
