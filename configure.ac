@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 AC_PREREQ([2.69])
-AC_INIT([vrms], [0.4.0], [], [vrms])
+AC_INIT([vrms], [0.5.0], [], [vrms])
 AC_CONFIG_SRCDIR([lib/common/error.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])

@@ -2,7 +2,7 @@
 # They were never built or run there.  tests/packages/rpm.sh checks the lists of files.
 # SPDX-License-Identifier: GPL-2.0-or-later
 Name:           vrms
-Version:        0.4.0
+Version:        0.5.0
 Release:        1%{?dist}
 Summary:        Virtual machines on Pacemaker clusters
 License:        GPL-2.0-or-later
