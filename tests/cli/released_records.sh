@@ -71,6 +71,7 @@ holds '.mode == "advise" and .threshold_pct == 77 and .rest_s == 7200' vrms reba
 holds '.roll | tostring | contains("status 7 on node3")' vrms status
 expect 0 "$(grep -o 'vm="lost",cause="planned".*' "$samples/read/metrics")" -- vrms metrics
 holds 'any(.findings[]; .id == "vm.agent")' vrms doctor --facts-from "$samples/facts"
+[ "$VRMS_RELEASE" != c25928d1 ] || holds 'any(.findings[]; .id == "vm.start-list")' vrms doctor --facts-from "$samples/facts"
 expect 0 vrms-setup-record -- vrms setup --undo --dry-run
 expect 0 'bus="sata"' e1000e -- vrms vm edit win --no-virtio --dry-run --force
 
