@@ -21,7 +21,6 @@ old_stage=$("$(dirname "$0")/helpers/build-release.sh" "$RELEASE") || exit
 
 is_0_2() { [ "$("$old_stage/usr/sbin/vrmsd" -V)" = "vrmsd 0.2.0" ]; }
 is_before_0_4() { "$old_stage/usr/sbin/vrmsd" -V | matches '^vrmsd 0\.[1-3]\.'; }
-runs_stage() { in_node "$1" cat /usr/sbin/vrmsd | cmp - "$2/usr/sbin/vrmsd"; } # HOST STAGE
 on() { in_node "$1" vrms "${@:2}"; } # HOST WORD...
 hears_all() { # HOST
 	{ on "$1" status --json || :; } |
@@ -206,7 +205,6 @@ backups_at_once() {
 	for host in "$OLD" "$NEW"; do on "$host" vm remove --force --yes "of-$host"; done
 }
 
-is_pulled() { in_node "$(host_of "$1")" virsh blockjob "$1" vda 2>&1 | matches Pull; } # VM
 begun_move() {
 	mkdir "$SAN/moved"
 	ASK=$OLD add_vm moving --only "$OLD,$NEW" --prefer "$OLD" --backup no --param force_stop=true --param migrate_options=--unsafe

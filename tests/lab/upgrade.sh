@@ -9,7 +9,6 @@ VMS=(db app web)
 old_stage=$("$(dirname "$0")/helpers/build-release.sh" "$(cat "$(dirname "$0")/../last-release")") || exit
 
 recover() { exit 1; } # Each case needs the ones before it.
-is_pulled() { in_node "$(host_of web)" virsh blockjob web vda 2>&1 | matches Pull; }
 has_checked_plan() { # Only the vrmsd of the DC does that.
 	local host
 	for host in "${HOSTS[@]}"; do in_node "$host" vrms tune status --json; done | jq -se 'any(.plan.state // "failed" | . != "failed")'
@@ -37,7 +36,7 @@ set_up() {
 	local host
 	lend_lab_program "${HOSTS[@]}"
 	for host in "${HOSTS[@]}"; do
-		in_node "$host" cat /usr/sbin/vrmsd | cmp - "$old_stage/usr/sbin/vrmsd"
+		runs_stage "$host" "$old_stage"
 	done
 	make_repository "${HOSTS[@]}"
 	add_vm db --ready 1s
@@ -48,7 +47,7 @@ set_up() {
 	mkdir "$SAN/moved"
 	write_live web 1 0 64M
 	vrms vm move-disk --yes web --to /srv/moved --delete-old --rate 64K --no-wait
-	wait_until 120 "the disk is being moved" is_pulled
+	wait_until 120 "the disk is being moved" is_pulled web
 	at_rest
 	print_vms >"$DIR/before"
 	same "the starts on record" "${#VMS[@]}" "$(grep -c 'Result of start' "$DIR/before")"
@@ -63,7 +62,7 @@ install_programs() { # HOST
 		done' "$VRMS_LAB_STAGE"
 	in_node "$1" kill "$(in_node "$1" pgrep -ox vrmsd)"
 	start_vrmsd_again "$1"
-	in_node "$1" cat /usr/sbin/vrmsd | cmp - "$VRMS_LAB_STAGE/usr/sbin/vrmsd"
+	runs_stage "$1" "$VRMS_LAB_STAGE"
 }
 
 count_probes() { print_results probe | wc -l; }
@@ -95,7 +94,7 @@ setup_again() {
 
 work_goes_on() {
 	contains "the backup" "$(ASK=$(host_of db) backup take db)" "vda: incremental"
-	wait_until 120 "the disk is still being moved" is_pulled
+	wait_until 120 "the disk is still being moved" is_pulled web
 	write_live web 2 63M
 	vrms vm move-disk --yes web --rate 0
 	nothing_has_happened

@@ -19,6 +19,7 @@ hide() { in_node "$1" mv "$LUN$2" "/dev/aside$2"; } # NODE NUMBER
 show() { in_node "$1" mv "/dev/aside$2" "$LUN$2"; }
 journal() { cat "$DIR/nodes/$1/var/log/vrms/"*.jsonl; }
 
+runs_stage() { in_node "$1" cat /usr/sbin/vrmsd | cmp - "$2/usr/sbin/vrmsd"; } # HOST STAGE
 # The lab's stand-in for lvm runs vrms-lab, which the stage of an earlier release does not have.
 lend_lab_program() { # NODE...
 	local node
@@ -35,6 +36,7 @@ group_is_sound() {
 disk_of() { in_node "$ASK" grep -o -m 1 '/dev/san/[^"'\'']*' "/etc/vrms/vm/$1.xml"; } # VM
 host_of() { in_node "$ASK" crm_resource --locate --quiet -r "$1" 2>/dev/null; }
 runs() { in_node "$(host_of "$1")" virsh domstate "$1" | grep -x running; }
+is_pulled() { in_node "$(host_of "$1")" virsh blockjob "$1" vda 2>&1 | matches Pull; } # VM
 add_vm() { # NAME OPTION...
 	vrms vm add "$@" --yes --memory 32M --virt-type qemu --disk vda=64M --no-agent \
 		--param migration_transport=tcp | tail -n 1
