@@ -7,6 +7,7 @@ vrms_SOURCES += \
 	cli/planning/batch.c cli/planning/batch.h \
 	cli/planning/context.c cli/planning/context.h \
 	cli/planning/dry_run.c cli/planning/dry_run.h \
+	cli/planning/hand_over.c cli/planning/hand_over.h \
 	cli/planning/lists_write.c cli/planning/lists_write.h \
 	cli/planning/make_room.c cli/planning/make_room.h \
 	cli/planning/plan.c \

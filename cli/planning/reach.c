@@ -248,17 +248,23 @@ static int edit_preferences(void *context, const char *before, char **ret_after,
 	return rc;
 }
 
+bool vrms_reach_may_move(const struct vrms_cib *cib, const struct vrms_cib_moves *change)
+{
+	int host = vrms_cib_find_node(cib, change->close ?: change->reopen);
+
+	return host >= 0 && vrms_cib_node(cib, host)->kind == VRMS_CIB_NODE_MEMBER &&
+	       vrms_cib_count_nodes(cib, VRMS_CIB_NODE_REMOTE) > 0;
+}
+
 int vrms_reach_steer(const struct vrms_cib *cib, const struct vrms_cib_moves *change,
 		     bool is_dry_run, struct vrms_error *error)
 {
 	static const struct vrms_effect_policy policy = {vrms_effect_is_no_outage,
 							 .depth = VRMS_SCHEDULER_SETTLE};
-	int host = vrms_cib_find_node(cib, change->close ?: change->reopen);
 	json_auto_t *blocked = json_object();
 	struct survey survey = {cib, change, blocked};
 
-	if (host < 0 || vrms_cib_node(cib, host)->kind != VRMS_CIB_NODE_MEMBER ||
-	    vrms_cib_count_nodes(cib, VRMS_CIB_NODE_REMOTE) == 0) {
+	if (!vrms_reach_may_move(cib, change)) {
 		return 0;
 	}
 	ask_ring(&survey, is_dry_run);

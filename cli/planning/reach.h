@@ -29,6 +29,9 @@ json_t *vrms_reach_try(const json_t *hosts);
 /* Answers the request "reach" with that object for the remote hosts in this host's CIB. */
 vrms_gather_answer_fn vrms_reach_answer;
 
+/* Returns whether `change` changes a ring host's standby in a cluster with remote hosts. */
+bool vrms_reach_may_move(const struct vrms_cib *cib, const struct vrms_cib_moves *change);
+
 /* Checks that the change of a standby in `change` moves no connection to a host that is known not
  * to reach the remote host.  Unless it is a dry run, it also brings the preferences up to date.
  * The CIB is that of the running cluster, whose standby is left to the caller.

@@ -13,9 +13,8 @@
 #include "cli/domain/turn.h"
 #include "cli/planning/batch.h"
 #include "cli/planning/batch_turn.h"
+#include "cli/planning/hand_over.h"
 #include "cli/planning/lists_write.h"
-#include "cli/planning/reach.h"
-#include "cluster/cib_query.h"
 #include "common/array.h"
 #include "common/local_time.h"
 #include "common/printable.h"
@@ -42,6 +41,7 @@ struct course {
 	json_t *online;     /* for vrms_vm_check_members() */
 	json_t *running;    /* {VM: true}: those that ran before a host left */
 	bool has_lost_host;
+	bool hands_over;        /* vrms_hand_over_end() is due */
 	bool needs_constraints; /* as in struct vrms_vm_moves */
 	struct vrms_planned_move *legs;
 	int count, first, end; /* [first, end): the batch under way */
@@ -492,19 +492,6 @@ static void course_done(struct course *course)
 	json_decref(course->running);
 }
 
-static int steer_connections(const struct course *course, const struct vrms_cib_moves *end,
-			     struct vrms_error *error)
-{
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-
-	if (course->cluster->cib != NULL || (end->close == NULL && end->reopen == NULL)) {
-		return 0;
-	}
-	int rc = vrms_cib_query_for_display(&cib, error);
-
-	return rc < 0 ? rc : vrms_reach_steer(cib, end, false, error);
-}
-
 /* Removes the constraints and changes the standby.  Pacemaker itself moves the VMs that are left on
  * a host that goes into standby. */
 static int finish(struct course *course, struct vrms_error *error)
@@ -515,8 +502,10 @@ static int finish(struct course *course, struct vrms_error *error)
 					   .keeps_others = steer->reopen != NULL};
 	struct vrms_batch rest VRMS_CLEANUP(vrms_batch_done) = {steer, .online = course->online};
 	bool follows = steer->close != NULL && course->cluster->cib == NULL;
-	int rc = steer_connections(course, &end, error);
+	int rc = course->cluster->cib == NULL ? vrms_hand_over_begin(&end, error) : 0;
 
+	course->hands_over = rc > 0;
+	rc = MIN(rc, 0);
 	if (rc == 0 && follows) {
 		rc = vrms_batch_open(&rest, error);
 	}
@@ -555,6 +544,9 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 	    (course->until[0] != '\0' || steer->close != NULL || steer->reopen != NULL)) {
 		begin_change(course);
 		rc = finish(course, error);
+	}
+	if (course->hands_over) {
+		vrms_hand_over_end();
 	}
 	if (rc < 0 && withdraw(course, &later) < 0) {
 		fprintf(stderr, "the moves stay in the CIB until they expire: %s\n", later.text);

@@ -15,7 +15,9 @@ export CIB_file=$work/cib.xml CIB_shadow_dir=$work
 cat >"$work/bin/cibadmin" <<END
 #!/bin/sh
 $(command -v cibadmin) "\$@" || exit
-[ "\$1" = --query ] || crm_simulate -x $CIB_file -X >/dev/null
+[ "\$1" != --query ] || exit 0
+cat $CIB_file >>$work/written
+crm_simulate -x $CIB_file -X -G $work/graph >/dev/null && cat $work/graph >>$work/graphs
 END
 printf '#!/bin/sh\necho "Controller on n1 in state S_IDLE: ok"\n' >"$work/bin/crmadmin"
 chmod +x "$work"/bin/*
@@ -88,6 +90,32 @@ expect 1 'n2 does not tell' 'far would be fenced' -- vrms drain n3 --dry-run
 hosts_answer "$open" "$open" "$open"
 expect 0 -- vrms undrain n1
 expect 1 -- grep vrms-reach- "$CIB_file"
+
+# A drain delays the stop on the holder wherever the operations are defined, and leaves the resources as they were.
+resources() { cibadmin --query --scope resources; }
+monitor="<op id='far-monitor' name='monitor' interval='10s'/>" stop="<op id='far-stop' name='stop' interval='0s' timeout='1min'/>"
+far=$(connection far 3121) lender="<template id='lender' class='ocf' provider='pacemaker' type='Dummy'>"
+far=${far%</primitive>}
+for list in "$far<operations>$monitor</operations></primitive>" \
+	"$lender<operations id='lent'>$monitor</operations></template>$far<operations id-ref='lent'/></primitive>" \
+	"$far<operations>$monitor$stop</operations></primitive>"; do
+	cibadmin --replace --scope resources --xml-text "<resources>$list</resources>"
+	resources >"$work/resources.xml"
+	: >"$work/graphs"
+	expect 0 -- vrms drain n1
+	expect 0 -- cmp "$work/resources.xml" <(resources)
+	expect 0 -- vrms undrain n1
+	expect 0 -- test "$(grep -c 'CRM_meta_name="stop".*CRM_meta_start_delay="3000"' "$work/graphs")" = 1
+done
+
+# The drain of another host delays nothing, and an undrain removes the delay that a killed drain has left.
+: >"$work/written"
+expect 0 -- vrms drain n2
+expect 1 -- grep vrms-stop-delay- "$work/written"
+cibadmin --modify --allow-create --xml-text "<op id='far-stop'><meta_attributes id='vrms-stop-delay-set-far'/></op>"
+expect 0 -- grep vrms-stop-delay- "$work/written"
+expect 0 -- vrms undrain n2
+expect 0 -- cmp "$work/resources.xml" <(resources)
 
 # A drained remote host is disconnected, and stays so while its daemon does not answer.
 expect 0 -- vrms drain far --stay-connected

@@ -14,6 +14,7 @@ show() { "$@" 2>&1 | sed 's/^/# /'; }
 connections_of() { vrms_report status --json | jq -r --arg host "$1" '.hosts[] | select(.holder == $host).name'; }
 all_online() { status_is 'all(.hosts[]; .state == "online")'; }
 cib_count() { in_node "$ASK" cibadmin --query | xmllint --xpath "count($1)" -; }
+cib_has() { [ "$(cib_count "$1")" != 0 ]; }
 move_to() { [ "$(vm_node "$1")" = "$2" ] || show vrms vm migrate "$1" "$2"; }
 
 set_up() {
@@ -59,6 +60,38 @@ a_firewall_keeps_a_connection_away() {
 	in_node node4 nft delete table inet wall
 	show vrms undrain "$holder"
 	same "preferences" 0 "$(cib_count "//rsc_location[starts-with(@id, 'vrms-reach-')]")"
+	same "fences" 0 "$(fence_count)"
+}
+
+# A firewall holds the migration of the connection up, so that a new client on node5 still goes to the old holder.  That
+# host's CIB manager answers the controller only after Pacemaker has asked for the stop of the connection.  The holder
+# must not be the DC, because a DC would not ask for the stop without its CIB manager.
+a_new_client_meets_the_hand_over() {
+	local log controller drain
+	holder=$(node_of_others "$(dc)")
+	trap 'in_node "$holder" pkill -CONT -x pacemaker-based; in_node node5 nft flush ruleset' EXIT
+	ASK=$(dc) log=$DIR/nodes/$holder/var/log/pacemaker/pacemaker.log
+	move_connection node5 "$holder"
+	controller=$(in_node "$holder" pgrep -x pacemaker-contr)
+	in_node node5 nft "add table inet wall; add chain inet wall in { type filter hook input priority 0; };
+		add rule inet wall in ip saddr != 10.77.0.${holder#node} tcp dport 3121 tcp flags & psh == psh drop"
+	mkfifo "$SAN/hand-over"
+	tail -n 0 -F "$log" >"$SAN/hand-over" &
+	exec 3<"$SAN/hand-over"
+	show vrms drain "$holder" &
+	drain=$!
+	timeout 120 grep -q 'Result of migrate_to operation for node5' <&3
+	wait_until 30 "the CIB has that result" cib_has "//lrm_resource[@id='node5']/*[@operation='migrate_to' and @rc-code='0']"
+	in_node "$holder" pkill -STOP -x pacemaker-based
+	in_node node5 attrd_updater --name late-client --update 1
+	in_node node5 nft delete table inet wall
+	timeout 30 grep -q 'execution of stop operation for node5' <&3
+	sleep 0.3
+	in_node "$holder" pkill -CONT -x pacemaker-based
+	wait "$drain"
+	same "the controller of $holder" "$controller" "$(in_node "$holder" pgrep -x pacemaker-contr)"
+	same "delays" 0 "$(cib_count "//*[starts-with(@id, 'vrms-stop-delay-')]")"
+	show vrms undrain "$holder"
 	same "fences" 0 "$(fence_count)"
 }
 
@@ -215,6 +248,7 @@ lab_up -n 3 --remotes 2 --vrmsd --boot-delay 15s
 run_case set_up "two VMs run on remote hosts, and a remote host shows the status"
 run_case hosts_are_drained "a remote host is drained and filled again, and a ring host hands its connections over"
 run_case a_firewall_keeps_a_connection_away "the doctor names a host that cannot reach a remote host, and a drain avoids it"
+run_case a_new_client_meets_the_hand_over "a command on a remote host does not crash the controller that hands its connection over"
 run_case hosts_are_rolled "a roll reboots a remote host and a holder without a fence"
 run_case a_drained_host_is_left_alone "a drained remote host reboots in three ways without a fence"
 run_case a_host_awaits_its_disconnection_in_silence "a remote host does not poll the CIB while its connection is stopped"
