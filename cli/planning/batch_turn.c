@@ -6,9 +6,16 @@
 
 #include "cli/domain/turn.h"
 #include "cluster/node_name.h"
+#include "common/child.h"
 #include "common/clock.h"
+#include "common/format.h"
 #include "common/local_time.h"
 #include "pacemaker/cib_edit.h"
+
+/* Release 0.4 reads this attribute too, and expects a process id in it. */
+#define MOVER_ATTRIBUTE "--name=vrms-mover"
+
+enum { ATTRIBUTE_MS = 5000 };
 
 static int take(const struct vrms_relocation *steer, struct vrms_turn_wish wish,
 		struct vrms_error *error)
@@ -105,7 +112,33 @@ const char *vrms_moves_mover(const struct vrms_cib *cib)
 {
 	const char *name = vrms_own_name(cib);
 
-	return geteuid() != 0 || fnmatch("*[!A-Za-z0-9._-]*", name, 0) == 0 ? NULL : name;
+	if (geteuid() != 0 || fnmatch("*[!A-Za-z0-9._-]*", name, 0) == 0) {
+		return NULL;
+	}
+	/* The attribute matters only while vrmsd does not answer, so a failure stops no move. */
+	if (getenv("CIB_file") == NULL) {
+		const struct vrms_format pid = vrms_format("%d", (int)getpid());
+
+		(void)!VRMS_CHILD_CHECK(ATTRIBUTE_MS, NULL, "attrd_updater", MOVER_ATTRIBUTE,
+					"--private", "--update", pid.text);
+	}
+	return name;
+}
+
+/* pacemaker-attrd forgets the attributes of a host that leaves (attrd_peer_change_cb() in
+ * daemons/attrd/attrd_corosync.c).  An attribute that no host has is recognized by the message,
+ * because the exit status for it differs between Pacemaker's versions. */
+static bool has_rejoined_since_its_moves(const char *host)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+
+	if (getenv("CIB_file") != NULL ||
+	    VRMS_CHILD_RUN(ATTRIBUTE_MS, &result, NULL, "attrd_updater", MOVER_ATTRIBUTE, "--query",
+			   "--node", host) < 0) {
+		return false;
+	}
+	return result.exit_code == 0 ? fnmatch("*value=\"[1-9]*", result.output, 0) != 0
+				     : strstr(result.errors, "does not exist") != NULL;
 }
 
 static const char *end_of(const xmlNode *constraint)
@@ -123,8 +156,9 @@ bool vrms_moves_is_unknown(const struct vrms_cib *cib, const xmlNode *constraint
 	if (strcmp(end_of(constraint), vrms_utc_date_in(0).text) <= 0) {
 		return false;
 	}
-	return mover == NULL || (node >= 0 && vrms_cib_node(cib, node)->is_online &&
-				 !vrms_turn_has_heard(cib, mover));
+	return mover == NULL ||
+	       (node >= 0 && vrms_cib_node(cib, node)->is_online &&
+		!vrms_turn_has_heard(cib, mover) && !has_rejoined_since_its_moves(mover));
 }
 
 int vrms_moves_check_known(const struct vrms_cib *cib, struct vrms_error *error)

@@ -50,7 +50,8 @@ cat >"$work/bin/crmadmin" <<'END'
 }
 [ -e "$IDLE" ] && echo "Controller on $2 in state S_IDLE: ok" || echo "Controller on $2 in state S_TRANSITION_ENGINE: ok"
 END
-chmod +x "$work/bin/cibadmin" "$work/bin/crmadmin"
+printf '#!/bin/sh\nexit 1\n' >"$work/bin/attrd_updater"
+chmod +x "$work/bin/attrd_updater" "$work/bin/cibadmin" "$work/bin/crmadmin"
 PATH="$work/bin:$PATH"
 
 # Three nodes of 100, six VMs of 20, two on each node.

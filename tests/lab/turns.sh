@@ -138,14 +138,19 @@ a_slow_answer_ends_no_turn() {
 	test ! -e "$SAN/slow-overtaken"
 }
 
-# The constraint stands for that of a command which has lost its host.  That host returns after the turn was taken.
-a_returning_host_bars_no_move() {
-	put_on node1 run1
+# The constraint stands for that of a command which has ended on node3.
+leave_a_move_of_node3() {
 	stop_daemon node3
 	in_node "$ASK" cibadmin --create --scope constraints --xml-text '<rsc_location id="vrms-move-run2" rsc="run2">
 		<rule id="vrms-move-run2-by-node3" score="INFINITY">
 		<expression id="vrms-move-run2-node" attribute="#uname" operation="eq" value="'"$(host_of run2)"'"/>
 		<date_expression id="vrms-move-run2-end" operation="lt" end="2999-01-01T00:00:00Z"/></rule></rsc_location>'
+}
+# The vrmsd of that host returns after the turn was taken.
+a_returning_host_bars_no_move() {
+	put_on node2 run1
+	ASK=node3 put_on node1 run1
+	leave_a_move_of_node3
 	refused 'being moved already' vrms vm migrate run1 node2
 	before_cibadmin mover '[ ! -e "/run/vrms/turns/$(cat /srv/mover.pid).2" ] || ! mkdir /srv/mover.holds 2>&- ||
 		until [ -e /srv/mover.released ]; do sleep 0.2; done'
@@ -227,6 +232,15 @@ a_killed_add_leaves_no_disk() {
 }
 exits_unknown() { { vrms vm stop half --timeout 1s 2>&1 || :; } | matches "unknown VM"; }
 
+# The case before has rebooted node3, on which commands had moved VMs.
+a_rebooted_host_bars_no_move() {
+	put_on node1 run1
+	leave_a_move_of_node3
+	put_on node2 run1
+	start_vrmsd_again node3
+	wait_until 120 "nothing is left" is_clean
+}
+
 # The ring needs 22 s to do without the host, and the removal has just deleted the resource then.
 a_removal_outlasts_the_loss_of_another_host() {
 	local fences
@@ -292,6 +306,7 @@ run_case a_wider_turn_keeps_its_names "a rename keeps its claim on the new name 
 run_case a_turn_ends_with_its_process "a migration follows that of a killed command"
 run_case a_killed_restart_leaves_no_vm_down "the VM of a killed restart runs again"
 run_case a_killed_add_leaves_no_disk "an add that is killed or loses its host leaves neither a disk nor a turn"
+run_case a_rebooted_host_bars_no_move "a constraint from before the reboot of a host without vrmsd bars no migration"
 run_case a_removal_outlasts_the_loss_of_another_host "while the ring stands still, a removal does not fail and no turn is lost"
 run_case storm "ten commands at a time succeed, while every twentieth is killed"
 finish
