@@ -15,7 +15,8 @@
 VRMS_MUST_CHECK int vrms_vm_sync_read(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				      struct vrms_xml_edit *definition);
 
-/* Takes up the edits by hand that any host has for `first` and the selected VMs after it. */
+/* Takes up the edits by hand that any host has for `first` and the selected VMs after it.  It
+ * asks whether to go on if the last edit of one was refused and is still kept. */
 VRMS_MUST_CHECK int vrms_vm_sync_for_start(struct vrms_task *task,
 					   const struct vrms_managed_vm *first);
 

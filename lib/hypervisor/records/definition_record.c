@@ -32,16 +32,28 @@ struct vrms_version vrms_record_version(const json_t *record)
 	return version;
 }
 
-static struct vrms_stamp read_stamp(const char *path, const char *suffix)
+static json_t *read_record(const char *path, const char *suffix)
 {
 	const char *file = basename(path), *ending = strrchr(file, '.') ?: file;
 	char record_path[PATH_MAX];
 
 	snprintf(record_path, sizeof(record_path), "%.*s.state/%.*s%s", (int)(file - path), path,
 		 (int)(ending - file), file, suffix);
-	json_auto_t *record = json_load_file(record_path, 0, NULL);
+	return json_load_file(record_path, 0, NULL);
+}
+
+static struct vrms_stamp read_stamp(const char *path, const char *suffix)
+{
+	json_auto_t *record = read_record(path, suffix);
 
 	return vrms_record_stamp(record);
+}
+
+bool vrms_record_refuses_edit(const char *path)
+{
+	json_auto_t *record = read_record(path, ".json");
+
+	return vrms_field_has(record, "refused");
 }
 
 struct vrms_definition_copy vrms_record_read_copy(const char *path)
