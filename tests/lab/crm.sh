@@ -7,8 +7,6 @@
 REST_LIMIT_S=180
 TRACES=/var/lib/heartbeat/trace_ra/VirtualMachine
 
-cib_has() { in_node node1 cibadmin --query --xpath "$1" >/dev/null 2>&1; } # XPATH
-cib_lacks() { cib_has "/cib[not($1)]"; }
 is_on() { [ "$(host_of web1)" = "$1" ]; }
 has_trace() { in_node node2 grep -rq 'monitor ends with 0' "$TRACES"; }
 has_booted() { wait_until 120 "the guest has booted" booted_beyond web1 $((expected_boots++)); }

@@ -116,7 +116,6 @@ refused() { # TEXT COMMAND...: the command fails, and its output contains the te
 	say "${printed//$'\n'/$'\n# '}"
 }
 
-# shellcheck disable=SC2034 # The tests use it.
 NO_SUCH_OBJECT=105 # Pacemaker's programs exit with CRM_EX_NOSUCH.
 grep_or_none() { grep "$@" || [ $? = 1 ]; }
 count_lines() { # PATTERN COMMAND...: prints no number if the command fails.
@@ -337,6 +336,8 @@ node_of_others() { # NODE: the first node that is another one
 fence_history() { in_node "$ASK" stonith_admin --history '*' --verbose --output-as=xml; }
 fence_count() { count_lines '<fence_event .*status="success"' fence_history; } # as the survivors remember
 ASK=node1 # a node that is up
+cib_has() { in_node "$ASK" cibadmin --query --xpath "$1" >/dev/null 2>&1; } # XPATH
+cib_lacks() (exits_with "$NO_SUCH_OBJECT" cib_has "$1")
 
 # shellcheck disable=SC2034 # The tests use it.
 VERDICT=vrms-setup-verdict1-fence # This is setup's second opinion before the power switch.

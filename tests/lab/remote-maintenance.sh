@@ -14,7 +14,6 @@ show() { "$@" 2>&1 | sed 's/^/# /'; }
 connections_of() { vrms_report status --json | jq -r --arg host "$1" '.hosts[] | select(.holder == $host).name'; }
 all_online() { status_is 'all(.hosts[]; .state == "online")'; }
 cib_count() { in_node "$ASK" cibadmin --query | xmllint --xpath "count($1)" -; }
-cib_has() { [ "$(cib_count "$1")" != 0 ]; }
 move_to() { [ "$(vm_node "$1")" = "$2" ] || show vrms vm migrate "$1" "$2"; }
 
 set_up() {

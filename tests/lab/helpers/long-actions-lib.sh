@@ -6,8 +6,6 @@
 
 dc_node() { in_node "$ASK" crmadmin --dc_lookup | grep -oE 'node[0-9]+'; }
 is_idle() { in_node "$ASK" crmadmin --status "$(dc_node)" | matches S_IDLE; }
-cib_has() { in_node "$ASK" cibadmin --query --xpath "$1" >/dev/null 2>&1; }
-cib_lacks() (exits_with "$NO_SUCH_OBJECT" cib_has "$1")
 other_nodes() { printf '%s\n' node1 node2 node3 | grep -vx "$1" | xargs; } # NODE
 
 put_on() { # NAME NODE: it runs there, and no constraint stays
