@@ -52,7 +52,7 @@ static int refuse_harm(struct vrms_task *task, const struct vrms_revision *revis
 		       const char *harm, const char *what)
 {
 	return vrms_error_set(task->error, -EPERM,
-			      "%s would %s %s, which has its data; correct the file, or use "
+			      "%s would %s %s" VRMS_VM_SYNC_HAS_DATA "correct the file, or use "
 			      "\"vrms vm apply --replace-disks\"",
 			      revision->vm->name, harm, what);
 }

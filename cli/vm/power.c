@@ -179,7 +179,9 @@ static int delete_stale_hold(struct vrms_task *task, const struct vrms_managed_v
 	return rc < 0 ? rc : vrms_task_refresh(task);
 }
 
-int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
+/* Only "vrms vm start" asks about a refused edit.  The other commands start a VM again that they
+ * have stopped, and a question would leave it down. */
+static int power_on(struct vrms_task *task, struct vrms_managed_vm *first, bool asks)
 {
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 
@@ -202,6 +204,10 @@ int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
 	}
 	int rc = vrms_vm_sync_for_start(task, first);
 
+	for (struct vrms_managed_vm *at = first; asks && rc == 0 && at != NULL;
+	     at = at->next_selected) {
+		rc = vrms_vm_sync_confirm_disks(task, at);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -221,6 +227,11 @@ int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
 		rc = at->id == NULL ? 0 : vrms_power_await(task, at);
 	}
 	return rc;
+}
+
+int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
+{
+	return power_on(task, first, false);
 }
 
 /* ---- stopping */
@@ -447,7 +458,7 @@ int vrms_work_start(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_power_on(task, first);
+	rc = power_on(task, first, true);
 	for (; rc == 0 && first != NULL; first = first->next_selected) {
 		vrms_managed_vm_report(task, first, NULL);
 	}

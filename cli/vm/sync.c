@@ -61,37 +61,41 @@ const char *vrms_vm_sync_find_file(struct vrms_task *task, const char *name)
 	return vrms_vm_sync_keeps(path) && access(path, F_OK) == 0 ? path : NULL;
 }
 
-/* Brings all hosts to the current version, and reports the conflicts. */
-static int settle(struct vrms_task *task, struct vrms_shared_definition *definition)
+/* Brings all hosts to the current version, and reports the conflicts.  `ret_stamp` may be NULL. */
+static int settle(struct vrms_task *task, const char *path, bool gives_up_recorded,
+		  struct vrms_stamp *ret_stamp)
 {
 	bool is_blocked VRMS_CLEANUP(vrms_interrupt_unblock) = vrms_interrupt_block();
-	int rc = vrms_definitions_settle(task->cib, definition, task->error);
+	const struct vrms_definition_name name = vrms_definitions_name(path);
+	struct vrms_shared_definition definition VRMS_CLEANUP(
+	    vrms_shared_definition_done) = {.name = name.text,
+					    .gives_up_recorded = gives_up_recorded};
+	int rc = vrms_definitions_settle(task->cib, &definition, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_vm_sync_record(task, definition, true);
-	VRMS_EACH_MEMBER (host, files, definition->conflicts) {
+	vrms_vm_sync_record(task, &definition, true);
+	VRMS_EACH_MEMBER (host, files, definition.conflicts) {
 		VRMS_EACH (file, files) {
 			VRMS_SAY(task, "%s has a conflicting edit that is not in force: %s", host,
 				 json_string_value(file) ?: "?");
 		}
 	}
-	VRMS_FIELD_COPY(task->report, definition->record, "refused");
+	VRMS_FIELD_COPY(task->report, definition.record, "refused");
+	if (ret_stamp != NULL) {
+		*ret_stamp = vrms_record_stamp(definition.record);
+	}
 	return 0;
 }
 
 /* Does the same, and fails unless this host has stored that version. */
 static int settle_here(struct vrms_task *task, const char *path, bool gives_up_recorded)
 {
-	const struct vrms_definition_name name = vrms_definitions_name(path);
-	struct vrms_shared_definition definition VRMS_CLEANUP(
-	    vrms_shared_definition_done) = {.name = name.text,
-					    .gives_up_recorded = gives_up_recorded};
-	int rc = settle(task, &definition);
+	struct vrms_stamp current;
+	int rc = settle(task, path, gives_up_recorded, &current);
 
-	if (rc == 0 && vrms_stamp_compare(vrms_record_read_copy(path).taken,
-					  vrms_record_stamp(definition.record)) < 0) {
+	if (rc == 0 && vrms_stamp_compare(vrms_record_read_copy(path).taken, current) < 0) {
 		return vrms_error_set(task->error, -ESTALE,
 				      "this host cannot store the current version of %s; its disk "
 				      "may be full",
@@ -130,31 +134,6 @@ static int confirm_start(struct vrms_task *task, const char *path, const char *w
 	    task, "%s was edited on this host, and the others may lack the edit (%s)", path, why);
 }
 
-/* A refused edit may have named a copy of a disk.  The guest would then write to the old image, and
- * lose that data when the edit is applied after all. */
-static int settle_for_start(struct vrms_task *task, const char *path)
-{
-	const struct vrms_definition_name name = vrms_definitions_name(path);
-	struct vrms_shared_definition definition VRMS_CLEANUP(vrms_shared_definition_done) = {
-	    .name = name.text};
-	int rc = settle(task, &definition);
-
-	if (rc < 0 || !vrms_field_has(definition.record, "refused")) {
-		return rc;
-	}
-	VRMS_EACH_MEMBER (host, files, definition.conflicts) {
-		VRMS_EACH (file, files) {
-			if (vrms_store_is_refused("", json_string_value(file) ?: "")) {
-				return vrms_task_confirm(
-				    task,
-				    "%s would start without the edit on %s, which was refused (%s)",
-				    name.text, host, vrms_field_text(definition.record, "refused"));
-			}
-		}
-	}
-	return 0;
-}
-
 int vrms_vm_sync_for_start(struct vrms_task *task, const struct vrms_managed_vm *first)
 {
 	const struct vrms_managed_vm *at = first;
@@ -168,19 +147,57 @@ int vrms_vm_sync_for_start(struct vrms_task *task, const struct vrms_managed_vm 
 	int rc = 0;
 
 	for (; rc == 0 && at != NULL; at = at->next_selected) {
-		if (!vrms_vm_sync_keeps(at->config)) {
-			continue;
-		}
-		if (!has_answer) {
+		if (!has_answer && vrms_vm_sync_keeps(at->config)) {
 			rc = confirm_start(task, at->config, why.text);
-		} else if (vrms_field_has(edited, vrms_definitions_name(at->config).text) ||
-			   vrms_record_refuses_edit(at->config)) {
+		} else if (vrms_field_has(edited, vrms_definitions_name(at->config).text)) {
 			rc = task->options.dry_run
 				 ? vrms_task_call(task, VRMS_ARGV("vrms", "vm", "sync", at->config))
-				 : settle_for_start(task, at->config);
+				 : settle(task, at->config, false, NULL);
 		}
 	}
 	return rc;
+}
+
+/* Returns the name of a host that keeps the text of a refused edit, or NULL. */
+static const char *find_refused_text(struct vrms_task *task, const char *name)
+{
+	struct vrms_shared_definition definition VRMS_CLEANUP(vrms_shared_definition_done) = {
+	    .name = name};
+	bool is_blocked VRMS_CLEANUP(vrms_interrupt_unblock) = vrms_interrupt_block();
+
+	if (vrms_definitions_settle(task->cib, &definition, &(struct vrms_error){0}) < 0) {
+		return NULL;
+	}
+	VRMS_EACH_MEMBER (host, files, definition.conflicts) {
+		VRMS_EACH (file, files) {
+			if (vrms_store_is_refused("", json_string_value(file) ?: "")) {
+				return vrms_task_text(task, "%s", host);
+			}
+		}
+	}
+	return NULL;
+}
+
+int vrms_vm_sync_confirm_disks(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	if (!vrms_managed_vm_is(vm, "stopped") || !vrms_vm_sync_keeps(vm->config)) {
+		return 0;
+	}
+	const struct vrms_format why = vrms_record_read_refusal(vm->config);
+
+	if (strstr(why.text, VRMS_VM_SYNC_HAS_DATA) == NULL) {
+		return 0;
+	}
+	/* A dry run cannot ask the hosts, because that would take up their edits. */
+	const char *host = task->options.dry_run
+			       ? "a host"
+			       : find_refused_text(task, vrms_definitions_name(vm->config).text);
+
+	return host == NULL
+		   ? 0
+		   : vrms_task_confirm(
+			 task, "%s would start without the edit on %s, which was refused (%s)",
+			 vm->name, host, why.text);
 }
 
 /* ---- the command "vrms vm sync" */

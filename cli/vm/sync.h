@@ -15,10 +15,18 @@
 VRMS_MUST_CHECK int vrms_vm_sync_read(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				      struct vrms_xml_edit *definition);
 
-/* Takes up the edits by hand that any host has for `first` and the selected VMs after it.  It
- * asks whether to go on if the last edit of one was refused and is still kept. */
+/* Takes up the edits by hand that any host has for `first` and the selected VMs after it. */
 VRMS_MUST_CHECK int vrms_vm_sync_for_start(struct vrms_task *task,
 					   const struct vrms_managed_vm *first);
+
+/* These words mark the reason for refusing an edit that would take a disk from its VM. */
+#define VRMS_VM_SYNC_HAS_DATA ", which has its data; "
+
+/* Asks before a stopped VM starts while such an edit is its last one, and a host keeps the text.
+ * The edit may name a copy of the disk.  The guest would then write to the old image, and lose that
+ * data when the edit is applied after all. */
+VRMS_MUST_CHECK int vrms_vm_sync_confirm_disks(struct vrms_task *task,
+					       const struct vrms_managed_vm *vm);
 
 /* Records the definition's version in the CIB.  A failure gives false and only a note, because
  * vrmsd tries again within a minute.  can_wait is that of vrms_definitions_record(). */

@@ -205,7 +205,7 @@ an_old_file_brings_no_old_disk_back() {
 	wait_until 120 "db1 runs again" runs_again "$pid"
 	contains "the disk" "$(in_node "$(host_of db1)" virsh domblklist db1)" /srv/new/db1-vda.qcow2
 	in_node node1 crm_resource --cleanup --resource db1 >/dev/null
-	refused "db1 would start without the edit on node1" in_node node2 vrms vm restart db1
+	in_node node2 vrms vm start db1 # The VM runs, so nothing is asked.
 	typed node1 definitions.md 'vrms vm apply --replace-disks'
 	same "the disk after --replace-disks" /srv/disk/db1.raw "$(defined db1 //disk/source/@file)"
 	prints_nothing find "$DIR"/nodes/*"$KEPT" -name '*.conflict-*'
@@ -218,9 +218,15 @@ a_start_asks_after_a_refused_edit() {
 	in_node node1 sed -i 's|/srv/disk/|/srv/new/|' "$KEPT/web1.xml"
 	refused "web1 would start without the edit on node1" in_node node1 vrms vm start web1
 	refused "web1 would start without the edit on node1" in_node node2 vrms vm start web1
+	contains "the questions" "$(vrms vm start web1 --dry-run --json)" "web1 would start without the edit"
 	vm_is web1 "" Stopped
 	rm "$SAN/new/web1.raw" "$DIR/nodes/node1$KEPT/web1.conflict-refused"
 	in_node node2 vrms vm start web1
+
+	vrms vm stop web1
+	in_node node1 sed -i 's|<devices>|<devices><nonsense/>|' "$KEPT/web1.xml"
+	in_node node1 vrms vm start web1
+	rm "$DIR/nodes/node1$KEPT/web1.conflict-refused"
 }
 
 a_file_in_vrmsds_folder_becomes_a_vm() {
@@ -325,7 +331,7 @@ run_case new_vms_pass_the_same_checks "a new VM has to follow the schema, and tw
 run_case wrong_files_are_refused "a wrong file is refused, also when it is written by hand"
 run_case an_edit_by_hand_keeps_the_identity "an edit by hand is completed, and ends the report of a refused one"
 run_case an_old_file_brings_no_old_disk_back "after a move, the file from git starts no VM on the outdated image"
-run_case a_start_asks_after_a_refused_edit "a VM starts from its old image only when the refused edit for the new one is deleted"
+run_case a_start_asks_after_a_refused_edit "a start asks while a refused edit names another image, and not after another refused edit"
 run_case a_file_in_vrmsds_folder_becomes_a_vm "a file that a playbook has written among the definitions can be added"
 run_case rename_takes_everything_along "the constraints, the start order, the policy and the backups follow a rename"
 run_case an_interrupted_rename_blocks_nothing "a VM runs on after Ctrl-C, and a killed command does not block the next"

@@ -49,11 +49,11 @@ static struct vrms_stamp read_stamp(const char *path, const char *suffix)
 	return vrms_record_stamp(record);
 }
 
-bool vrms_record_refuses_edit(const char *path)
+struct vrms_format vrms_record_read_refusal(const char *path)
 {
 	json_auto_t *record = read_record(path, ".json");
 
-	return vrms_field_has(record, "refused");
+	return vrms_format("%s", vrms_field_text(record, "refused"));
 }
 
 struct vrms_definition_copy vrms_record_read_copy(const char *path)

@@ -14,6 +14,7 @@
 #include <jansson.h>
 
 #include "common/error.h"
+#include "common/format.h"
 #include "hypervisor/records/definition_rule.h"
 
 /* Returns the stamp that this XML has as the version with that number. */
@@ -26,8 +27,8 @@ struct vrms_version vrms_record_version(const json_t *record);
 /* Reads the file at `path` and its record.  Whatever cannot be read counts as missing. */
 struct vrms_definition_copy vrms_record_read_copy(const char *path);
 
-/* Returns whether the version of the file at `path` is the answer to an edit that was refused. */
-bool vrms_record_refuses_edit(const char *path);
+/* Returns why the last edit of the file at `path` was refused, or "" if it was accepted. */
+struct vrms_format vrms_record_read_refusal(const char *path);
 
 /* Allows this host to start a VM from its outdated copy, until the host reboots or the CIB records
  * another version.  The permission is kept in /run, so it can be given while the disk is full.
