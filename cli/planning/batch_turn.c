@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/format.h"
 #include "common/local_time.h"
+#include "pacemaker/cib_current.h"
 #include "pacemaker/cib_edit.h"
 
 /* Release 0.4 reads this attribute too, and expects a process id in it. */
@@ -108,6 +109,12 @@ bool vrms_batch_turn_tries_again(const struct vrms_relocation *steer, int rc,
 	       (stale->count <= VRMS_PLANNING_TRIES || vrms_now_ms() < stale->until_ms);
 }
 
+static bool set_attribute(void)
+{
+	return VRMS_CHILD_CHECK(ATTRIBUTE_MS, NULL, "attrd_updater", MOVER_ATTRIBUTE, "--private",
+				"--update", vrms_format("%d", (int)getpid()).text) == 0;
+}
+
 const char *vrms_moves_mover(const struct vrms_cib *cib)
 {
 	const char *name = vrms_own_name(cib);
@@ -115,26 +122,20 @@ const char *vrms_moves_mover(const struct vrms_cib *cib)
 	if (geteuid() != 0 || fnmatch("*[!A-Za-z0-9._-]*", name, 0) == 0) {
 		return NULL;
 	}
-	/* The attribute matters only while vrmsd does not answer, so a failure stops no move. */
-	if (getenv("CIB_file") == NULL) {
-		const struct vrms_format pid = vrms_format("%d", (int)getpid());
-
-		(void)!VRMS_CHILD_CHECK(ATTRIBUTE_MS, NULL, "attrd_updater", MOVER_ATTRIBUTE,
-					"--private", "--update", pid.text);
-	}
-	return name;
+	/* Without the attribute, other hosts would take this command for one that has died. */
+	return vrms_cib_is_file() || set_attribute() ? name : NULL;
 }
 
 /* pacemaker-attrd forgets the attributes of a host that leaves (attrd_peer_change_cb() in
- * daemons/attrd/attrd_corosync.c).  An attribute that no host has is recognized by the message,
- * because the exit status for it differs between Pacemaker's versions. */
+ * daemons/attrd/attrd_corosync.c, and remote_node_down() in daemons/controld/controld_remote_ra.c).
+ * An attribute that no host has is recognized by the message, because the exit status for it
+ * differs between Pacemaker's versions. */
 static bool has_rejoined_since_its_moves(const char *host)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
-	if (getenv("CIB_file") != NULL ||
-	    VRMS_CHILD_RUN(ATTRIBUTE_MS, &result, NULL, "attrd_updater", MOVER_ATTRIBUTE, "--query",
-			   "--node", host) < 0) {
+	if (vrms_cib_is_file() || VRMS_CHILD_RUN(ATTRIBUTE_MS, &result, NULL, "attrd_updater",
+						 MOVER_ATTRIBUTE, "--query", "--node", host) < 0) {
 		return false;
 	}
 	return result.exit_code == 0 ? fnmatch("*value=\"[1-9]*", result.output, 0) != 0

@@ -46,12 +46,13 @@ bool vrms_batch_turn_tries_again(const struct vrms_relocation *steer, int rc,
 
 /* Returns this host's name for the constraints that it writes, or NULL if no id can have it.  Only
  * root can claim a turn, so the constraints of another user have no name either.  The function
- * also sets a private node attribute, which ends when the host leaves the cluster. */
+ * also sets a private node attribute, which ends when the host leaves the cluster, and returns NULL
+ * if it cannot. */
 const char *vrms_moves_mover(const struct vrms_cib *cib);
 
 /* Returns whether the command of a move constraint may still run although no turn shows it.  That
- * is so if its host has been online since and has not answered, or if an administrator has written
- * it. */
+ * is so if its host has not left the cluster since its last move and has not answered, or if an
+ * administrator has written the constraint. */
 bool vrms_moves_is_unknown(const struct vrms_cib *cib, const xmlNode *constraint);
 
 /* Returns -EBUSY, and says how to go on, if the CIB has such a constraint. */

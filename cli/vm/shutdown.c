@@ -405,7 +405,7 @@ static void renew(struct vrms_task *task, const struct vrms_managed_vm *first)
 
 	add_holds(task, first, &deltas);
 	vrms_shutdown_add_cycle(task, first, &deltas);
-	deltas.mover = vrms_moves_mover(NULL);
+	deltas.mover = first->next_host == NULL ? NULL : vrms_moves_mover(NULL);
 	if (vrms_commit(task, &deltas) < 0) {
 		VRMS_SAY(task, "the maintenance of the VMs was not extended: %s",
 			 task->error->text);

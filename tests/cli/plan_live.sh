@@ -50,7 +50,10 @@ cat >"$work/bin/crmadmin" <<'END'
 }
 [ -e "$IDLE" ] && echo "Controller on $2 in state S_IDLE: ok" || echo "Controller on $2 in state S_TRANSITION_ENGINE: ok"
 END
-printf '#!/bin/sh\nexit 1\n' >"$work/bin/attrd_updater"
+cat >"$work/bin/attrd_updater" <<'END'
+#!/bin/sh
+[ "$2" = --private ] && [ -z "${ATTRD_FAILS:-}" ]
+END
 chmod +x "$work/bin/attrd_updater" "$work/bin/cibadmin" "$work/bin/crmadmin"
 PATH="$work/bin:$PATH"
 
@@ -278,6 +281,17 @@ grep -q interrupted "$work/output" || {
 	failures=$((failures + 1))
 }
 cib_has 0 vrms-move-
+
+# A constraint names its host only if the attribute is set, without which the command would count as dead.
+for fails in "" yes; do
+	make_cib 1
+	touch "$work/mark"
+	ATTRD_FAILS=$fails expect 0 -- "$vrms" drain n2
+	find "$work/written" -type f -newer "$work/mark" -exec cat {} + >"$work/moves"
+	expect 0 -- grep -q vrms-move- "$work/moves"
+	[ "$(id -u)$fails" = 0 ] && status=0 || status=1
+	expect "$status" -- grep -q 'vrms-move-vm[0-9]*-by-' "$work/moves"
+done
 
 # Moves of somebody else that have not expired.
 make_cib 1
