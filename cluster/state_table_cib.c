@@ -67,7 +67,7 @@ const struct vrms_state_row vrms_state_cib_rows[] = {
     {"vrms-stop-delay-*", VRMS_STATE_ELEMENT,
      "A drain delays the stop of a connection on its old holder with these elements.",
      "The drain deletes them, or the next drain or undrain does after a killed command.",
-     .may_delete = true, .at_node_remove = VRMS_STATE_WITH_OWNER,
+     .may_delete = true, .at_leave = VRMS_STATE_OWN_STEP, .at_node_remove = VRMS_STATE_WITH_OWNER,
      .saving = VRMS_STATE_NOT_RECOVERED},
     {"vrms-prefer-*", VRMS_STATE_ELEMENT,
      "vrms vm add and edit write this constraint for --prefer.",

@@ -44,12 +44,38 @@ static void add_delay(struct vrms_cib_edit *edit, const struct vrms_cib *cib, in
 				"start-delay", DELAY);
 }
 
-static void remove_delays(struct vrms_cib_edit *edit, xmlNode *parent)
+static int remove_below(xmlNode *parent)
 {
-	edit->changed |= vrms_cib_edit_remove(parent, VRMS_HAND_OVER_PREFIX) > 0;
+	int count = vrms_cib_edit_remove(parent, VRMS_HAND_OVER_PREFIX);
+
 	VRMS_XML_FOR_EACH (child, parent, NULL) {
-		remove_delays(edit, child);
+		count += remove_below(child);
 	}
+	return count;
+}
+
+bool vrms_hand_over_remove_delays(struct vrms_cib_edit *edit)
+{
+	bool has_removed = remove_below(vrms_xml_child(edit->configuration, "resources")) > 0;
+
+	edit->changed |= has_removed;
+	return has_removed;
+}
+
+/* An undrain can run beside the drain of another host, which needs its delays for as long as that
+ * host is in standby and holds a connection. */
+static bool is_another_handing_over(const struct vrms_cib *cib, int reopened)
+{
+	VRMS_EACH_NODE (node, cib) {
+		int holder = node->kind == VRMS_CIB_NODE_REMOTE
+				 ? vrms_cib_connection(cib, node_at).holder
+				 : -1;
+
+		if (holder >= 0 && holder != reopened && vrms_cib_node(cib, holder)->is_standby) {
+			return true;
+		}
+	}
+	return false;
 }
 
 /* Leaves a delay on exactly the connections of the host that the change in `context` closes. */
@@ -67,7 +93,11 @@ static int edit_delays(void *context, const char *before, char **ret_after,
 	}
 	int closed = vrms_cib_find_node(cib, change->close);
 
-	remove_delays(&edit, vrms_xml_child(edit.configuration, "resources"));
+	if (change->reopen != NULL &&
+	    is_another_handing_over(cib, vrms_cib_find_node(cib, change->reopen))) {
+		return VRMS_CIB_SKIP;
+	}
+	vrms_hand_over_remove_delays(&edit);
 	VRMS_EACH_NODE (node, cib) {
 		if (closed >= 0 && node->kind == VRMS_CIB_NODE_REMOTE &&
 		    vrms_cib_connection(cib, node_at).holder == closed) {

@@ -12,6 +12,7 @@
 #ifndef VRMS_CLI_PLANNING_HAND_OVER_H
 #define VRMS_CLI_PLANNING_HAND_OVER_H
 
+#include "pacemaker/cib_edit.h"
 #include "placement/io/cib_moves.h"
 
 /* The ids of the elements that delay a stop begin with this prefix. */
@@ -26,5 +27,8 @@ VRMS_MUST_CHECK int vrms_hand_over_begin(const struct vrms_cib_moves *change,
 
 /* Removes all delays, or prints a warning if that fails. */
 void vrms_hand_over_end(void);
+
+/* Removes them in an edit of the caller, and returns whether there were any. */
+bool vrms_hand_over_remove_delays(struct vrms_cib_edit *edit);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "cli/planning/hand_over.h"
 #include "cli/setup/ids.h"
 #include "cluster/value.h"
 #include "cluster/state_table.h"
@@ -260,6 +261,9 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_erro
 			0) {
 			fprintf(out, "%s\n", row->leave_text);
 		}
+	}
+	if (vrms_hand_over_remove_delays(edit)) {
+		fputs("remove the delays that a drain has left on the stops of connections\n", out);
 	}
 	drop_type(edit, "NodeHealth", out); /* its stop clears the health attributes */
 	drop_attributes(edit, out);

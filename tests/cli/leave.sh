@@ -81,9 +81,11 @@ define() { echo "<domain type='kvm'><name>web</name><uuid>0a0a0a0a-0000-4000-800
 cluster '<rsc_location id="vrms-crash-web" rsc="web" node="n2" score="-INFINITY"/>'
 web_has instance_attributes config "$work/web.xml"
 web_has meta_attributes vrms-overlays vda=/srv/overlay
+cibadmin --modify --allow-create --xml-text "<primitive id='web'><meta_attributes id='vrms-stop-delay-set-web'/></primitive>"
 crm_resource --refresh
 define "<devices><tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm></devices>"
-expect 2 "left to you: web has a TPM" "left to you: web has left a block device" "bans of VMs that kept crashing" -- ./vrms leave cluster --dry-run
+expect 2 "left to you: web has a TPM" "left to you: web has left a block device" "bans of VMs that kept crashing" \
+	"the delays that a drain has left" -- ./vrms leave cluster --dry-run
 lacks "attribute web-vrms-overlays" cat "$work/output" || fail "the record of the overlay would be deleted"
 cp "$CIB_file" "$work/ours.xml"
 sed -i 's/provider="vrms" type="VirtualMachine"/provider="heartbeat" type="VirtualDomain"/' "$CIB_file"

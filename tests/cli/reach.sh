@@ -114,6 +114,13 @@ expect 0 -- vrms drain n2
 expect 1 -- grep vrms-stop-delay- "$work/written"
 cibadmin --modify --allow-create --xml-text "<op id='far-stop'><meta_attributes id='vrms-stop-delay-set-far'/></op>"
 expect 0 -- grep vrms-stop-delay- "$work/written"
+# The delay stays while its holder is in standby and has yet to stop the connection.
+cp "$CIB_file" "$work/delayed.xml"
+holder_is n1
+crm_attribute --node n1 --name standby --update on
+expect 0 -- vrms undrain n2
+expect 0 -- grep vrms-stop-delay- "$CIB_file"
+cp "$work/delayed.xml" "$CIB_file"
 expect 0 -- vrms undrain n2
 expect 0 -- cmp "$work/resources.xml" <(resources)
 
