@@ -22,7 +22,7 @@ include tests/unit/simulator.mk
 
 check_PROGRAMS += $(UNIT_TESTS)
 TESTS          += $(UNIT_TESTS)
-EXTRA_DIST     += tests/unit/digest.h tests/unit/unit.h
+EXTRA_DIST     += tests/unit/digest.h tests/unit/own_run.h tests/unit/unit.h
 
 # Optimising the tests' own code takes longer than running it.
 tests/unit/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE

@@ -4,10 +4,8 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
-#include <sched.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -22,6 +20,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "tests/fakes/libvirtd.h"
+#include "tests/unit/own_run.h"
 #include "tests/unit/unit.h"
 
 enum { FULL_AGENT_SPOKE = 42 };
@@ -294,10 +293,7 @@ END_TEST
 /* An empty /run/libvirt that only this program and its children see. */
 static int hide_libvirt(void)
 {
-	int kind = geteuid() == 0 ? CLONE_NEWNS : CLONE_NEWNS | CLONE_NEWUSER;
-
-	if (unshare(kind) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-	    mount("tmpfs", "/run", "tmpfs", 0, "mode=755") < 0 || mkdir("/run/libvirt", 0755) < 0) {
+	if (!unit_own_run(geteuid() == 0 ? 0 : CLONE_NEWUSER) || mkdir("/run/libvirt", 0755) < 0) {
 		return -errno;
 	}
 	return 0;

@@ -18,6 +18,7 @@
 #include "quorum/daemon/daemon.h"
 #include "common/socket_peer.h"
 #include "quorum/corosync/totem.h"
+#include "tests/unit/own_run.h"
 #include "tests/unit/unit.h"
 
 START_TEST(only_root_and_the_group_may_ask)
@@ -41,12 +42,10 @@ enum { NOBODY = 65534 };
 /* Gives the test its own /run, /dev/shm and abstract sockets. */
 static bool isolate(void)
 {
-	if (getuid() != 0 || unshare(CLONE_NEWNS | CLONE_NEWNET) < 0) {
+	if (getuid() != 0 || !unit_own_run(CLONE_NEWNET)) {
 		unit_skip("needs root and namespaces");
 		return false;
 	}
-	ck_assert_int_eq(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), 0);
-	ck_assert_int_eq(mount("tmpfs", "/run", "tmpfs", 0, "mode=755"), 0);
 	ck_assert_int_eq(mount("tmpfs", "/dev/shm", "tmpfs", 0, "mode=1777"), 0);
 	return true;
 }

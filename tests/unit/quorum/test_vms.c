@@ -18,6 +18,7 @@
 #include "quorum/api/vm_socket.h"
 #include "quorum/watch/libvirt_events.h"
 #include "quorum/watch/resources.h"
+#include "tests/unit/own_run.h"
 #include "tests/unit/unit.h"
 
 /* %s: properties, meta attributes of vm1, history of vm1 on node1. */
@@ -291,6 +292,11 @@ START_TEST(without_libvirtd_and_pacemaker_the_helper_says_so_and_stays)
 	int attempts = 0, pid, fd;
 	bool is_pacemaker_missed = false;
 
+	/* As root, the helper would replace the sockets of the one that runs on this host. */
+	if (geteuid() == 0 && !unit_own_run(0)) {
+		unit_skip("no mount namespace can be made");
+		return;
+	}
 	ck_assert_msg(vrms_vm_socket_start("quorum/vm-watch", "qemu+unix:///system?socket=/none",
 					   &pid, &fd, &error) == 0,
 		      "%s", error.text);
