@@ -24,6 +24,12 @@ struct vrms_format __wrap_vrms_firmware_path(const char *uuid, const char *nvram
 	return vrms_format("%s", fuzz_text_file("firmware", ""));
 }
 
+/* The real function would connect to this host's vm-watch. */
+int __wrap_vrms_cib_copy_subscribe(void)
+{
+	return -1;
+}
+
 static void read_json(json_t *value)
 {
 	static const char *const questions[] = {"vm", "reboot", "volume"};

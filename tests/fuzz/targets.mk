@@ -101,7 +101,7 @@ included := $(shell sed -n 's/^.include "\(.*\)\.c"$$/\1/p' $(src)/tests/fuzz/*.
 # The targets have a function __wrap_NAME in the place of each of these.
 wrapped  = glob ioctl sendto virDomainGetMetadata vrms_child_check vrms_child_run vrms_child_start vrms_device_attribute \
 	vrms_device_await_writes vrms_file_read vrms_fork_call vrms_fork_wait vrms_host_has_systemd vrms_route_find vrms_vg_is_any \
-	virDomainGetBlockJobInfo virDomainGetName vrms_firmware_path vrms_s3_get
+	virDomainGetBlockJobInfo virDomainGetName vrms_firmware_path vrms_s3_get vrms_cib_copy_subscribe
 
 files    = $(patsubst $(src)/%.c,%,$(wildcard $(1:%=$(src)/%.c)))
 rows     = $(filter parsers.%,$(.VARIABLES))
