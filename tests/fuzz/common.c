@@ -48,13 +48,18 @@ FUZZ(units)
 /* A file in any encoding, and a name that is to be printed. */
 FUZZ(text)
 {
+	const char *path = fuzz_file("text", in->data, in->size);
 	char *clean VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
 
-	if (fuzz_ok(vrms_text_read(fuzz_file("text", in->data, in->size), 1 << 20, &clean, &size,
-				   &fuzz_error))) {
+	if (fuzz_ok(vrms_text_read(path, 1 << 20, &clean, &size, &fuzz_error))) {
 		assert(strlen(clean) == size && strchr(clean, '\r') == NULL);
 		vrms_utf8_explain(&fuzz_error, -1, vrms_utf8_line(clean, 2), true);
+	}
+	char *log VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (fuzz_ok(vrms_text_read_log(path, 1 << 20, &log, &fuzz_error))) {
+		assert(clean == NULL || strcmp(log, clean) == 0);
 	}
 	struct vrms_printable name = vrms_printable_cut(in->text, 20);
 

@@ -6,6 +6,7 @@
 
 #include "cli/doctor/probe.h"
 #include "cli/setup/report.h"
+#include "common/log_reader.h"
 #include "lab/chaos/history.h"
 #include "lab/command/log_line.h"
 #include "lab/demo/timeline.h"
@@ -42,6 +43,16 @@ static void take_pause(void *context, int64_t age_ms, uint32_t us)
 	assert(age_ms >= 0 && us > 0);
 }
 
+static void follow_log(const char *path)
+{
+	struct vrms_log_reader lines VRMS_CLEANUP(vrms_log_reader_done) = {fopen(path, "re"),
+									   .follows = true};
+
+	for (const char *line; (line = vrms_log_reader_next(&lines)) != NULL;) {
+		assert(strchr(line, '\n') == line + strlen(line) - 1);
+	}
+}
+
 static void read_lab_logs(char *text)
 {
 	struct vrms_lab_log_lines lines VRMS_CLEANUP(vrms_lab_log_lines_done) = {0};
@@ -68,12 +79,13 @@ FUZZ(lines)
 	const struct vrms_probe_call probe = {.facts = facts, .error = &fuzz_error};
 	const struct vrms_vm vm = {.call = &(struct vrms_ocf_call){.clock = vrms_clock_system()}};
 	char *open_text VRMS_CLEANUP(vrms_freep) = redact_settings(in->text);
+	const char *path = fuzz_file("pauses.jsonl", in->data, in->size); /* also the journal */
 
 	assert(strcasestr(open_text, "password=") == NULL);
 	fuzz_child_output = fuzz_file_content = in->text;
-	fuzz_ok(vrms_setup_report_digest(fuzz_file("journal", in->data, in->size), true, &digest,
-					 &fuzz_error));
-	vrms_pauses_free(vrms_pauses_open("journal", "a", take_pause, NULL));
+	fuzz_ok(vrms_setup_report_digest(path, true, &digest, &fuzz_error));
+	vrms_pauses_free(vrms_pauses_open(path, "a", take_pause, NULL));
+	follow_log(path);
 	fuzz_ok(vrms_probe_mappings(&probe));
 	fuzz_ok(vrms_probe_lvm_settings(&probe));
 	fuzz_ok(await_recorded(&vm, strdupa(in->text), 0, &fuzz_error));

@@ -126,6 +126,9 @@ END
 
 seed units -17 '90 s' 250us PT1M30S P1DT2H 64KiB 1TB 1.5G 4Gi +10G yes 0aF1
 seed text '\xef\xbb\xbfa\r\n\xc2\xa0\xe4\xb8\xad\x1b[0m' '\xff\xfea\0\n\0\x3d\xd8\0\xde' '\0\0\xfe\xff\0\0\0a'
+for target in text lines journal; do
+	seed $target '{"at_s":\0\0\0{"v":1,"mono_ms":9,"wall":"2026-11-23T05:59:03.286Z","node":"n1","event":"pause"}\n\0\0\n{"v"'
+done
 seed ini '[vm "a \\"b" c\\ d]\nname = '"'x # y'"' # z\n; w\n'
 seed command_line '--config=a\n--force-stop\n--on-io-error\nresume\n--ready-timeout=5s\nhost\nvm' '--migr' '--\n-h'
 seed fence_options 'action=off\n# a\nport=n1\ndelay=5\npower_timeout="20s"\nverbose=1\nother=\n'

@@ -50,7 +50,7 @@ parsers.sim_cib           = simulator/import/cib_*
 parsers.corosync_conf     = quorum/corosync/corosync_file simulator/import/corosync_import
 parsers.sim_vrmsd         = simulator/import/vrmsd_import quorum/api/settings
 parsers.sim_samples       = simulator/calibrate/samples simulator/calibrate/lab_log simulator/report/assertion
-parsers.journal           = cli/status/losses* cli/status/incidents cli/base/journal_text
+parsers.journal           = cli/status/losses* cli/status/incidents cli/base/journal_text lib/common/log_reader
 parsers.notify            = $(addprefix cli/notify/,draft formats ledger outages problems event restarts incidents template)
 parsers.ovf               = cli/import/ovf*
 parsers.proxmox           = cli/import/proxmox
@@ -88,7 +88,7 @@ parsers.records           = agents/vm/cluster agents/vm/actions/stop_cause cli/i
 parsers.facts             = $(addprefix cli/doctor/,beat_place check checks_* facts_folder run_checks) cluster/devices \
 	cli/setup/leave_cib cli/setup/plan_undo
 parsers.lines             = agents/vm/disks/devices backup/site/site_save cli/doctor/probe_san cli/setup/report_journal quorum/daemon/pauses \
-	$(addprefix lab/,chaos/history command/log_line demo/timeline node/partition)
+	lib/common/log_reader $(addprefix lab/,chaos/history command/log_line demo/timeline node/partition)
 
 # The parsers and these files are compiled with the sanitizers.  All others come from the archives of
 # the ordinary build.
