@@ -11,6 +11,7 @@
 #include "backup/files/guest.h"
 #include "backup/files/unpack.h"
 #include "backup/policy/policy.h"
+#include "backup/policy/sharing.h"
 #include "backup/remote/s3_sign.h"
 #include "backup/remote/state.h"
 #include "backup/site/plan.h"
@@ -41,6 +42,16 @@ static int64_t utc(int64_t time_s)
 	return 0;
 }
 
+/* The policy in backup.conf stays the same with the settings of another host, or with none. */
+static void share_policy(const char *text, const char *own)
+{
+	char *merged VRMS_CLEANUP(vrms_freep) = vrms_sharing_merge(text, own);
+	uint64_t before, after;
+
+	assert(vrms_sharing_digest(text, &before, NULL) == 0);
+	assert(vrms_sharing_digest(merged, &after, NULL) == 0 && after == before);
+}
+
 /* backup.conf and a file of credentials.  No retention lets the newest point go. */
 FUZZ(backup_conf)
 {
@@ -49,6 +60,9 @@ FUZZ(backup_conf)
 	struct vrms_s3_credentials credentials;
 	struct vrms_policy_url url;
 
+	share_policy(in->text, NULL);
+	share_policy(in->text, "connect = a\nscratch = /b");
+	share_policy("key_file =\n[vm a]", in->text);
 	fuzz_ok(
 	    vrms_s3_credentials_read(fuzz_text_file("s3", in->text), &credentials, &fuzz_error));
 	if (!fuzz_ok(vrms_policies_parse(in->text, "conf", &policies, &fuzz_error))) {

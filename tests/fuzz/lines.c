@@ -1,11 +1,14 @@
-/* The target for readers that work line by line: on records, LVM's output and the lab's logs.
+/* The target for readers that work line by line: on records, settings, LVM's output and logs.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include "tests/fuzz/fuzz.h"
 
 #include "cli/doctor/probe.h"
+#include "cli/domain/backups.h"
+#include "cli/setup/conf_edit.h"
 #include "cli/setup/report.h"
+#include "cli/setup/setup.h"
 #include "common/log_reader.h"
 #include "lab/chaos/history.h"
 #include "lab/command/log_line.h"
@@ -53,6 +56,26 @@ static void follow_log(const char *path)
 	}
 }
 
+/* The editors keep a copy of the text for each line or word, so a long one would fill the memory.
+ */
+static void edit_settings(const char *text)
+{
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+
+	if (strlen(text) > 4096) {
+		return;
+	}
+	vrms_task_init(&task, &(struct vrms_task_options){.dry_run = true}, fuzz_nowhere,
+		       &fuzz_error);
+	vrms_setup_begin(&task);
+	const char *edited = vrms_setup_conf_set(text, "a", "b c");
+
+	assert(vrms_setup_has_word(vrms_setup_conf_names(edited), "a"));
+	assert(strstr(vrms_setup_conf_undo(edited), VRMS_SETUP_MARK) == NULL);
+	fuzz_ok(vrms_backups_name_in_section(&task, "a", "b c", true));
+	fuzz_ok(vrms_backups_name_in_section(&task, "a", "d", false));
+}
+
 static void read_lab_logs(char *text)
 {
 	struct vrms_lab_log_lines lines VRMS_CLEANUP(vrms_lab_log_lines_done) = {0};
@@ -89,5 +112,6 @@ FUZZ(lines)
 	fuzz_ok(vrms_probe_mappings(&probe));
 	fuzz_ok(vrms_probe_lvm_settings(&probe));
 	fuzz_ok(await_recorded(&vm, strdupa(in->text), 0, &fuzz_error));
+	edit_settings(in->text);
 	read_lab_logs(in->text);
 }

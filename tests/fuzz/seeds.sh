@@ -204,6 +204,7 @@ seed arguments b %h-ring a,b vda=vg:40G /a,b.raw,size=1G,format=qcow2 migratepor
 seed lines '0 /\n' '{"at_s":5,"us":300000}\n' 'a = 1 # b\nkey: c\npassword=d\n' '1:LVM-a:v--g-l\n0:mpath-b:c\non:c\n' 'node1,node2|node3' \
 	'Jan 02 03:04:05.678 '{'A new membership (1.2a) left: 1 3',"Operation 'off' targeting node1 by a: OK",'Initiating start operation a_start_0 on b'} \
 	'2026-01-02 03:04:05.678 '{'node1 off, asked by node2: done (5 ms)','node1 on: done','chaos begins a round','chaos has cut the ring'}
+seed lines '# before vrms setup: b = 1\nb = 2 # by vrms setup\nA = 3\n' 'repository = /a\n [vm a "d" e] # f\nschedule = daily\n'
 seed typed network=a,vlan=7 bridge=br0 dhcp,dns=::1 2001:db8::2/64,192.0.2.2/24,gateway={192.0.2.1,2001:db8::1} \
 	'# a\nssh-ed25519 AAAAC3 b\n' 'a\nERROR: sesame\n' 'iscsi://a%b@c https://d@e/f password=sesame'
 seed records '\n1797678000000 boot web\n' '999999999999 1 key' 'point=web%401 pid=5 changed=vda,firmware' '{"error":"a"}' \

@@ -61,7 +61,7 @@ parsers.grains            = cli/import/grains
 parsers.uefi              = cli/import/loaders cli/import/varstore
 parsers.manifest          = cli/import/pairs
 parsers.calendar          = backup/policy/calendar
-parsers.backup_conf       = backup/policy/policy* backup/policy/retention
+parsers.backup_conf       = backup/policy/policy* backup/policy/retention backup/policy/sharing
 parsers.plan              = backup/site/plan
 parsers.s3                = backup/remote/s3_text backup/remote/state
 parsers.s3_list           = backup/remote/state
@@ -88,7 +88,8 @@ parsers.records           = agents/vm/cluster agents/vm/actions/stop_cause cli/i
 parsers.facts             = $(addprefix cli/doctor/,beat_place check checks_* facts_folder run_checks) cluster/devices \
 	cli/setup/leave_cib cli/setup/plan_undo
 parsers.lines             = agents/vm/disks/devices backup/site/site_save cli/doctor/probe_san cli/setup/report_journal quorum/daemon/pauses \
-	lib/common/log_reader $(addprefix lab/,chaos/history command/log_line demo/timeline node/partition)
+	cli/domain/backups cli/setup/conf_edit lib/common/log_reader \
+	$(addprefix lab/,chaos/history command/log_line demo/timeline node/partition)
 
 # The parsers and these files are compiled with the sanitizers.  All others come from the archives of
 # the ordinary build.
