@@ -12,6 +12,7 @@
 
 /* Their readers are static, or the public functions would act on what they have read. */
 #include "agents/vm/disks/overlay_record.c"
+#include "cli/domain/requests_addresses.c"
 #include "cli/events.c"
 #include "cli/hosts/member.c"
 #include "common/remote_hosts.c"
@@ -77,8 +78,10 @@ static void read_vm_records(const char *text)
 /* Each reader gets the whole input as the content of each of its files. */
 FUZZ(host_files)
 {
-	json_auto_t *json = json_loads(in->text, 0, NULL);
+	json_auto_t *json = json_loads(in->text, 0, NULL), *addresses = json_array();
 
+	add_from_arp(in->text, "52:54:00:00:00:01", addresses);
+	add_from_agent(json, "52:54:00:00:00:01", addresses);
 	fuzz_file_content = in->text;
 	read_kernel_files(in);
 	read_vm_records(in->text);

@@ -191,6 +191,8 @@ seed host_files "1 (a) b) S $(echo {4..23})" 'qemu\0-name\0guest=a,,b,c\0' '0::/
 	'running\n77000000-0000-4000-9000-0000000000a1\na\n' '<start>5 a b</start>' '/a\t1\n/b\t2\t3\n' '[{"name":"R1"}]' '{"hex":"0a"}' \
 	'remote_name = r1\ncluster_name = "c"\nmigration_host = a\n' '{"wall":"2026-11-23T05:59:03.286Z"}' \
 	'<primitive><meta_attributes><nvpair name="vrms-overlays" value="vda=/a%20b vdb=/c"/></meta_attributes></primitive>'
+seed host_files 'IP address HW type Flags HW address\n192.0.2.2 0x1 0x2 52:54:00:00:00:01 * br0\n' \
+	'{"return":[{"hardware-address":"52:54:00:00:00:01","ip-addresses":[{"ip-address":"fe80::1"},{"ip-address":"192.0.2.2"}]}]}'
 seed tool_output 'Controller is: a S_IDLE' 'name="a" host="b" value="1"' '!does not exist' 'Total votes: 3\nQuorum: 2\n 1 1 a\n 0 1 Q\n' \
 	'stats.knet.node2.link0.connected (u8) = 0\nstats.knet.node2.link0.latency_ave (u32) = 9\nruntime.members.2.status (str) = joined\n' \
 	'nodelist.node.0.nodeid (u32) = 2\nnodelist.node.0.ring0_addr (str) = a\n' \
@@ -199,6 +201,7 @@ seed tool_output 'Controller is: a S_IDLE' 'name="a" host="b" value="1"' '!does 
 client="pacemaker-controld.1" completed="2026-12-03 03:16:56.1 +01:00" status="'{success,pending,failed}'"/></list></r>' \
 	'<r><cluster_status><resources><clone>\n<resource id="v:0" role="Promoted"><node name="a"/></resource>\n</clone></resources>
 </cluster_status><actions><node_action node="a" task="Fence (off)"/></actions><revised_cluster_status/></r>'
+seed tool_output '<cib admin_epoch="0" epoch="1" num_updates="3" dc-uuid="1"></cib>'
 seed arguments b %h-ring a,b vda=vg:40G /a,b.raw,size=1G,format=qcow2 migrateport=49152 a.b=1,2 '2026-12-20 05:30Z' a@example.org \
 	'9 ab why%20not' 'a:1\\ 2;b=3' '192.0.2.1, ::1'
 seed lines '0 /\n' '{"at_s":5,"us":300000}\n' 'a = 1 # b\nkey: c\npassword=d\n' '1:LVM-a:v--g-l\n0:mpath-b:c\non:c\n' 'node1,node2|node3' \

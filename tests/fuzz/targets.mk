@@ -76,10 +76,10 @@ parsers.recovery_key      = backup/repository/recovery_key
 parsers.point_name        = backup/repository/point_name backup/repository/lock_holder
 parsers.host_files        = agents/health/node_health_sample agents/vm/disks/overlay_record agents/vm/vm_record backup/disk/chain \
 	backup/site/recovery cli/hosts/member* lib/common/process lib/common/remote_hosts lib/hypervisor/qemu_process lib/hypervisor/records/start_mark \
-	cli/events lib/hypervisor/records/overlay_record quorum/fencing/storage_route
+	cli/domain/requests_addresses cli/events lib/hypervisor/records/overlay_record quorum/fencing/storage_route
 parsers.tool_output       = $(addprefix cli/doctor/probe_,cluster devices ring san system) agents/san/san_cluster \
 	cli/maintenance/host_restart lib/pacemaker/scheduler cli/status/answers lib/pacemaker/controller \
-	agents/drbd/drbd_node quorum/verdict/fence_query
+	agents/drbd/drbd_node lib/pacemaker/cib_follow quorum/verdict/fence_query
 parsers.arguments         = $(addprefix cli/,doctor/mentions doctor/mute hosts/arguments notify/send vm/disks vm/disks_lvm \
 	vm/resource) agents/power/fence_libvirt backup/remote/remote quorum/fencing/guest_nets simulator/command/command_sweep
 parsers.typed             = cli/domain/builder cli/hosts/fence_try cli/vm/seed lib/common/secret

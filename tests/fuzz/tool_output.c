@@ -17,6 +17,7 @@
 #include "cli/doctor/probe_san.c"
 #include "cli/doctor/probe_system.c"
 #include "cli/maintenance/host_restart.c"
+#include "pacemaker/cib_follow.c"
 #include "quorum/verdict/fence_query.c"
 
 bool __wrap_vrms_host_has_systemd(void)
@@ -69,6 +70,7 @@ FUZZ(tool_output)
 	fuzz_ok(vrms_controller_is_idle(NULL, 1000, &(bool){false}, &fuzz_error));
 	fuzz_ok(
 	    look_at_proc(&drbd, "version: 8.4.11\n", &(struct vrms_drbd_resource){0}, &fuzz_error));
+	may_replace(in->text, "<cib admin_epoch=\"0\" epoch=\"1\" num_updates=\"2\">");
 	last_words(strdupa(in->text));
 	query_fencer("a", 1700000000, false);
 	query_client(&fence);
