@@ -209,7 +209,9 @@ FUZZ(saved_resource)
 	const char *saved = fuzz_part(in), *before = fuzz_part(in);
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	char *renamed VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(saved);
 
+	vrms_cluster_config_follow_rename(&renamed, "a", "z", in->size % 2 ? "y" : NULL);
 	if (fuzz_ok(
 		vrms_cluster_config_merge(before, saved, &after, &(bool){false}, &fuzz_error)) &&
 	    after != NULL) {

@@ -237,6 +237,9 @@ seed saved_resource '<vrms-cluster-config resource="a"><resources><template id="
 <constraints><rsc_location id="d" rsc="a" node="n" score="1"/><rsc_order id="e"><resource_set id="f"><resource_ref id="a"/>
 </resource_set></rsc_order></constraints></vrms-cluster-config>\f<cib><configuration><resources>'{,'<group id="g"/>',"$vm/>"}'</resources>
 <constraints><rsc_location id="d" rsc="a" node="m" score="2"/></constraints></configuration></cib>'
+seed saved_resource '<vrms-cluster-config resource="a"><resources>'"$vm"'><meta_attributes id="b">
+<nvpair id="c" name="vrms-after" value="a, w"/></meta_attributes></primitive></resources>
+<constraints><rsc_colocation id="vrms-with-a--w" rsc="a" with-rsc="w" score="1"/></constraints></vrms-cluster-config>'
 for target in cib cib_records planner_cib sim_cib; do
 	seed $target <<'END'
 <cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="p">
