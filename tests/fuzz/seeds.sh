@@ -203,7 +203,7 @@ client="pacemaker-controld.1" completed="2026-12-03 03:16:56.1 +01:00" status="'
 </cluster_status><actions><node_action node="a" task="Fence (off)"/></actions><revised_cluster_status/></r>'
 seed tool_output '<cib admin_epoch="0" epoch="1" num_updates="3" dc-uuid="1"></cib>'
 seed arguments b %h-ring a,b vda=vg:40G /a,b.raw,size=1G,format=qcow2 migrateport=49152 a.b=1,2 '2026-12-20 05:30Z' a@example.org \
-	'9 ab why%20not' 'a:1\\ 2;b=3' '192.0.2.1, ::1'
+	'9 ab why%20not' 'a:1\\ 2;b=3' '192.0.2.1, ::1' /a,size=1,5G
 seed lines '0 /\n' '{"at_s":5,"us":300000}\n' 'a = 1 # b\nkey: c\npassword=d\n' '1:LVM-a:v--g-l\n0:mpath-b:c\non:c\n' 'node1,node2|node3' \
 	'Jan 02 03:04:05.678 '{'A new membership (1.2a) left: 1 3',"Operation 'off' targeting node1 by a: OK",'Initiating start operation a_start_0 on b'} \
 	'2026-01-02 03:04:05.678 '{'node1 off, asked by node2: done (5 ms)','node1 on: done','chaos begins a round','chaos has cut the ring'}
@@ -220,6 +220,7 @@ answer='<xpath-query><cib epoch="1" have-quorum="1"/><status/>
 <node_state id="2" uname="b" in_ccm="true" crmd="online" join="member" expected="member"/>\n</xpath-query>'
 seed records "$answer\f"{"$answer","${answer//true/false}"}
 seed sim_scenario '[cluster]\nnodes = 2\n[vm]\ncount = 2\n[rule a]\nvms = vm1\nkind = '{{location,list}'\nnodes = node1:5','colocation\nothers = vm2:-INFINITY'}'\n'
+seed sim_scenario '[cluster]\nnodes = 2\n[pacemaker]\nsick_hosts = no\n[faults]\n1s storage-lost node1 for 5s\n9s mount-back node2\n'
 seed manifest 'SHA256(a.ovf)= 0aF1\r\nSHA1 (./a (1).vmdk) = 00\n'
 seed calendar 'Mon..Fri 02:00' '*-*-01 03:30' '*:0/15' quarterly 'Sat,Sun 2027..2030/2-02-29 1,2:3..9:10'
 seed backup_conf '[default]\naws_access_key_id = a\naws_secret_access_key = b\n'
@@ -329,6 +330,12 @@ domain='<domain type="kvm"><name>a</name><uuid>77000000-0000-4000-9000-000000000
 </devices><commandline><arg value="-VRMS has not finished the restore of this VM: point=a%401"/></commandline></domain>'
 seed drift "$domain\f"{"$domain","${domain/\/b\"\//\/d\"\/}\f${domain/64/32}","$(cat "$seeds/inventory/1")"}
 seed definition "$domain\f"'40\nHugepagesize: 2048 kB\na /b hugetlbfs rw,pagesize=2M 0 0\n'
+identity='<i:disks xmlns:i="urn:vrms:disks"><disk path="/b" first="/c#vrms0123456789abcdef"/></i:disks></metadata>'
+for target in definition saved_definition; do
+	for disk in vda nvram; do
+		sed -e "s|</metadata>|$identity|; s/ disk=.vda./ disk='$disk'/" -e 's/"pull"/"copy"/; s/vda/sda/g' <<<"$domain" | seed $target
+	done
+done
 seed domain_status '<domstatus state="running" pid="self"><blockjobs><blockjob state="running" jobflags="0x4" type="'{pull,commit,copy}'">
 <disk dst="vda"/><base node="n"/></blockjob></blockjobs>'"$domain</domstatus>" '<jobs><job type="pull" disk="/a" bandwidth="5"/></jobs>'
 seed s3 <<'END'

@@ -17,7 +17,7 @@ parsers.health            = agents/health/node_health_core agents/health/node_he
 parsers.inventory         = lib/hypervisor/inventory* lib/hypervisor/domain_xml lib/hypervisor/domain_drive
 parsers.drift             = lib/hypervisor/drift
 parsers.definition        = lib/hypervisor/records/move_record lib/hypervisor/records/restore_record cluster/vm_fit_pages \
-	$(addprefix cli/domain/,hardware pci xml_edit)
+	lib/hypervisor/records/disk_identity $(addprefix cli/domain/,hardware pci xml_edit)
 parsers.domain_status     = lib/hypervisor/libvirt/block_jobs lib/hypervisor/firmware_files
 parsers.image_header      = lib/hypervisor/image_header
 parsers.definition_record = lib/hypervisor/records/definition_record lib/hypervisor/records/definition_rule
@@ -65,7 +65,7 @@ parsers.backup_conf       = backup/policy/policy* backup/policy/retention backup
 parsers.plan              = backup/site/plan
 parsers.s3                = backup/remote/s3_text backup/remote/state
 parsers.s3_list           = backup/remote/state
-parsers.saved_definition  = backup/vm/definition* backup/vm/sanitize_*
+parsers.saved_definition  = backup/vm/definition* backup/vm/sanitize_* lib/hypervisor/records/disk_identity
 parsers.saved_resource    = backup/vm/cluster_config lib/pacemaker/cib_references
 parsers.guestfish         = backup/files/guest backup/files/guestfish
 parsers.unpack            = backup/files/unpack
