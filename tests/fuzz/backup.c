@@ -248,7 +248,8 @@ FUZZ(guestfish)
 	fish.answers_fd = pair[0];
 	fish.given = fish.filled = fish.is_answering = false;
 	fuzz_ok(vrms_guest_print_filesystems(&fish, fuzz_nowhere, &fuzz_error));
-	json_auto_t *unmounted = json_object();
+	/* No mount fails without guestfish's messages, so one has failed beforehand. */
+	json_auto_t *unmounted = json_pack("{ss}", "/a/b", "damaged");
 
 	fuzz_ok(vrms_guest_mount(&fish, NULL, unmounted, &fuzz_error));
 	fuzz_ok(vrms_guest_print_path(&fish, "/a", fuzz_nowhere, &fuzz_error));
