@@ -66,7 +66,7 @@ const struct vrms_state_row vrms_state_cib_rows[] = {
      .at_node_remove = VRMS_STATE_OWN_STEP, .leave_text = "remove the preferences of connections"},
     {"vrms-stop-delay-*", VRMS_STATE_ELEMENT,
      "A drain delays the stop of a connection on its old holder with these elements.",
-     "The drain deletes them, or the next drain or undrain does after a killed command.",
+     "The drain deletes them, or after a killed command the next drain or the host's undrain does.",
      .may_delete = true, .at_leave = VRMS_STATE_OWN_STEP, .at_node_remove = VRMS_STATE_WITH_OWNER,
      .saving = VRMS_STATE_NOT_RECOVERED},
     {"vrms-prefer-*", VRMS_STATE_ELEMENT,

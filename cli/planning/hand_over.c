@@ -11,6 +11,13 @@
 
 #define DELAY "3s"
 
+/* The ids have the holder's node id, because one host's name can begin with another's. */
+static struct vrms_format prefix_of(const struct vrms_cib *cib, int holder)
+{
+	return vrms_format(VRMS_HAND_OVER_PREFIX "%s-",
+			   holder < 0 ? "" : vrms_cib_node(cib, holder)->id ?: "");
+}
+
 static xmlNode *find_op(const struct vrms_cib_edit *edit, const struct vrms_cib *cib, int resource,
 			const char *name)
 {
@@ -21,7 +28,8 @@ static xmlNode *find_op(const struct vrms_cib_edit *edit, const struct vrms_cib 
 
 /* The connection may have its operations from another resource through an id-ref, so a new stop
  * goes beside the monitor.  A connection that has neither operation gets no delay. */
-static void add_delay(struct vrms_cib_edit *edit, const struct vrms_cib *cib, int connection)
+static void add_delay(struct vrms_cib_edit *edit, const struct vrms_cib *cib, int connection,
+		      const char *prefix)
 {
 	const char *name = vrms_cib_resource(cib, connection)->id;
 	xmlNode *stop = find_op(edit, cib, connection, "stop");
@@ -30,55 +38,38 @@ static void add_delay(struct vrms_cib_edit *edit, const struct vrms_cib *cib, in
 	if (stop == NULL && monitor != NULL) {
 		stop = vrms_xml_find(monitor->parent, "op", "name", "stop")
 			   ?: vrms_xml_add(monitor->parent, "op", "id",
-					   vrms_format(VRMS_HAND_OVER_PREFIX "op-%s", name).text,
-					   "name", "stop", "interval", "0", NULL);
+					   vrms_format("%sop-%s", prefix, name).text, "name",
+					   "stop", "interval", "0", NULL);
 	}
 	if (stop == NULL) {
 		return;
 	}
 	xmlNode *set = vrms_xml_add(stop, "meta_attributes", "id",
-				    vrms_format(VRMS_HAND_OVER_PREFIX "set-%s", name).text, NULL);
+				    vrms_format("%sset-%s", prefix, name).text, NULL);
 
-	edit->changed |=
-	    vrms_cib_set_nvpair(set, vrms_format(VRMS_HAND_OVER_PREFIX "value-%s", name).text,
-				"start-delay", DELAY);
+	edit->changed |= vrms_cib_set_nvpair(set, vrms_format("%svalue-%s", prefix, name).text,
+					     "start-delay", DELAY);
 }
 
-static int remove_below(xmlNode *parent)
+static bool remove_delays(struct vrms_cib_edit *edit, xmlNode *parent, const char *prefix)
 {
-	int count = vrms_cib_edit_remove(parent, VRMS_HAND_OVER_PREFIX);
+	bool has_removed = vrms_cib_edit_remove(parent, prefix) > 0;
 
 	VRMS_XML_FOR_EACH (child, parent, NULL) {
-		count += remove_below(child);
+		has_removed |= remove_delays(edit, child, prefix);
 	}
-	return count;
-}
-
-bool vrms_hand_over_remove_delays(struct vrms_cib_edit *edit)
-{
-	bool has_removed = remove_below(vrms_xml_child(edit->configuration, "resources")) > 0;
-
 	edit->changed |= has_removed;
 	return has_removed;
 }
 
-/* An undrain can run beside the drain of another host, which needs its delays for as long as that
- * host is in standby and holds a connection. */
-static bool is_another_handing_over(const struct vrms_cib *cib, int reopened)
+bool vrms_hand_over_remove_delays(struct vrms_cib_edit *edit)
 {
-	VRMS_EACH_NODE (node, cib) {
-		int holder = node->kind == VRMS_CIB_NODE_REMOTE
-				 ? vrms_cib_connection(cib, node_at).holder
-				 : -1;
-
-		if (holder >= 0 && holder != reopened && vrms_cib_node(cib, holder)->is_standby) {
-			return true;
-		}
-	}
-	return false;
+	return remove_delays(edit, vrms_xml_child(edit->configuration, "resources"),
+			     VRMS_HAND_OVER_PREFIX);
 }
 
-/* Leaves a delay on exactly the connections of the host that the change in `context` closes. */
+/* Leaves a delay on exactly the connections of the host that the change in `context` closes.  An
+ * undrain removes only the delays of its own host, because it can run beside another's drain. */
 static int edit_delays(void *context, const char *before, char **ret_after,
 		       struct vrms_error *error)
 {
@@ -93,15 +84,14 @@ static int edit_delays(void *context, const char *before, char **ret_after,
 	}
 	int closed = vrms_cib_find_node(cib, change->close);
 
-	if (change->reopen != NULL &&
-	    is_another_handing_over(cib, vrms_cib_find_node(cib, change->reopen))) {
-		return VRMS_CIB_SKIP;
-	}
-	vrms_hand_over_remove_delays(&edit);
+	remove_delays(&edit, vrms_xml_child(edit.configuration, "resources"),
+		      change->reopen == NULL
+			  ? VRMS_HAND_OVER_PREFIX
+			  : prefix_of(cib, vrms_cib_find_node(cib, change->reopen)).text);
 	VRMS_EACH_NODE (node, cib) {
 		if (closed >= 0 && node->kind == VRMS_CIB_NODE_REMOTE &&
 		    vrms_cib_connection(cib, node_at).holder == closed) {
-			add_delay(&edit, cib, node->resource);
+			add_delay(&edit, cib, node->resource, prefix_of(cib, closed).text);
 		}
 	}
 	return edit.changed ? vrms_cib_edit_text(&edit, ret_after, error) : VRMS_CIB_SKIP;

@@ -81,7 +81,7 @@ define() { echo "<domain type='kvm'><name>web</name><uuid>0a0a0a0a-0000-4000-800
 cluster '<rsc_location id="vrms-crash-web" rsc="web" node="n2" score="-INFINITY"/>'
 web_has instance_attributes config "$work/web.xml"
 web_has meta_attributes vrms-overlays vda=/srv/overlay
-cibadmin --modify --allow-create --xml-text "<primitive id='web'><meta_attributes id='vrms-stop-delay-set-web'/></primitive>"
+cibadmin --modify --allow-create --xml-text "<primitive id='web'><meta_attributes id='vrms-stop-delay-1-set-web'/></primitive>"
 crm_resource --refresh
 define "<devices><tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm></devices>"
 expect 2 "left to you: web has a TPM" "left to you: web has left a block device" "bans of VMs that kept crashing" \

@@ -108,20 +108,15 @@ for list in "$far<operations>$monitor</operations></primitive>" \
 	expect 0 -- test "$(grep -c 'CRM_meta_name="stop".*CRM_meta_start_delay="3000"' "$work/graphs")" = 1
 done
 
-# The drain of another host delays nothing, and an undrain removes the delay that a killed drain has left.
+# The drain of another host delays nothing.  Only the undrain of its own host removes the delay that a drain has left.
+expect 0 -- grep -q vrms-stop-delay-1-set-far "$work/written"
 : >"$work/written"
 expect 0 -- vrms drain n2
 expect 1 -- grep vrms-stop-delay- "$work/written"
-cibadmin --modify --allow-create --xml-text "<op id='far-stop'><meta_attributes id='vrms-stop-delay-set-far'/></op>"
-expect 0 -- grep vrms-stop-delay- "$work/written"
-# The delay stays while its holder is in standby and has yet to stop the connection.
-cp "$CIB_file" "$work/delayed.xml"
-holder_is n1
-crm_attribute --node n1 --name standby --update on
+cibadmin --modify --allow-create --xml-text "<op id='far-stop'><meta_attributes id='vrms-stop-delay-1-set-far'/></op>"
 expect 0 -- vrms undrain n2
 expect 0 -- grep vrms-stop-delay- "$CIB_file"
-cp "$work/delayed.xml" "$CIB_file"
-expect 0 -- vrms undrain n2
+expect 0 -- vrms undrain n1
 expect 0 -- cmp "$work/resources.xml" <(resources)
 
 # A drained remote host is disconnected, and stays so while its daemon does not answer.
