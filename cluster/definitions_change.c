@@ -70,10 +70,7 @@ static int find_newest(const struct vrms_sync *peers, struct vrms_shared_definit
 	const char *name = definition->name;
 	const struct vrms_reply *source = NULL;
 	struct vrms_stamp newest = {""};
-	int rc =
-	    vrms_sync_ask(peers,
-			  json_pack("{s:i, s:s}", "part", vrms_store_part_of(name), "name", name),
-			  NULL, replies, error);
+	int rc = vrms_sync_ask_about(peers, name, replies, error);
 
 	if (rc < 0) {
 		return rc;

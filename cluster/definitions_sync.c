@@ -156,6 +156,15 @@ int vrms_sync_ask(const struct vrms_sync *peers, json_t *arguments, const char *
 	return rc;
 }
 
+int vrms_sync_ask_about(const struct vrms_sync *peers, const char *name,
+			struct vrms_replies *replies, struct vrms_error *error)
+{
+	return vrms_sync_ask(peers,
+			     json_pack("{s:i, s:s}", "part", vrms_store_part_of(name), "name",
+				       name),
+			     NULL, replies, error);
+}
+
 int vrms_sync_find_edits(const struct vrms_sync *peers, json_t *names, struct vrms_error *error)
 {
 	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};

@@ -39,6 +39,10 @@ VRMS_MUST_CHECK int vrms_sync_ask(const struct vrms_sync *peers, json_t *argumen
 				  const char *host, struct vrms_replies *replies,
 				  struct vrms_error *error);
 
+/* Asks all hosts the question {part, name} about one definition, which takes up no edit. */
+VRMS_MUST_CHECK int vrms_sync_ask_about(const struct vrms_sync *peers, const char *name,
+					struct vrms_replies *replies, struct vrms_error *error);
+
 /* Adds {name: true} to `names` for each definition that was edited by hand on any host. */
 VRMS_MUST_CHECK int vrms_sync_find_edits(const struct vrms_sync *peers, json_t *names,
 					 struct vrms_error *error);

@@ -158,21 +158,30 @@ int vrms_vm_sync_for_start(struct vrms_task *task, const struct vrms_managed_vm 
 	return rc;
 }
 
-/* Returns the name of a host that keeps the text of a refused edit, or NULL. */
+static bool has_refused_text(const json_t *conflicts)
+{
+	VRMS_EACH (file, conflicts) {
+		if (vrms_store_is_refused("", json_string_value(file) ?: "")) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Returns the name of a host that keeps the text of a refused edit, or NULL.  Without vrmsd only
+ * this host is known. */
 static const char *find_refused_text(struct vrms_task *task, const char *name)
 {
-	struct vrms_shared_definition definition VRMS_CLEANUP(vrms_shared_definition_done) = {
-	    .name = name};
-	bool is_blocked VRMS_CLEANUP(vrms_interrupt_unblock) = vrms_interrupt_block();
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
 
-	if (vrms_definitions_settle(task->cib, &definition, &(struct vrms_error){0}) < 0) {
-		return NULL;
+	if (vrms_sync_ask_about(vrms_definitions_peers(), name, &hosts, NULL) < 0) {
+		json_auto_t *own = vrms_store_conflicts(VRMS_DEFINITIONS_FOLDER, name);
+
+		return has_refused_text(own) ? "this host" : NULL;
 	}
-	VRMS_EACH_MEMBER (host, files, definition.conflicts) {
-		VRMS_EACH (file, files) {
-			if (vrms_store_is_refused("", json_string_value(file) ?: "")) {
-				return vrms_task_text(task, "%s", host);
-			}
+	VRMS_EACH_REPLY (reply, &hosts) {
+		if (has_refused_text(json_object_get(reply->answer, "conflicts"))) {
+			return vrms_task_text(task, "%s", reply->host);
 		}
 	}
 	return NULL;
@@ -188,16 +197,14 @@ int vrms_vm_sync_confirm_disks(struct vrms_task *task, const struct vrms_managed
 	if (strstr(why.text, VRMS_VM_SYNC_HAS_DATA) == NULL) {
 		return 0;
 	}
-	/* A dry run cannot ask the hosts, because that would take up their edits. */
-	const char *host = task->options.dry_run
-			       ? "a host"
-			       : find_refused_text(task, vrms_definitions_name(vm->config).text);
+	const char *host = find_refused_text(task, vrms_definitions_name(vm->config).text);
 
-	return host == NULL
-		   ? 0
-		   : vrms_task_confirm(
-			 task, "%s would start without the edit on %s, which was refused (%s)",
-			 vm->name, host, why.text);
+	if (host == NULL) {
+		return 0;
+	}
+	return vrms_task_confirm(task,
+				 "%s would start without the edit on %s, which was refused (%s)",
+				 vm->name, host, why.text);
 }
 
 /* ---- the command "vrms vm sync" */

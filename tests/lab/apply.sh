@@ -214,13 +214,29 @@ an_old_file_brings_no_old_disk_back() {
 
 a_start_asks_after_a_refused_edit() {
 	vrms vm stop web1
+	# A restore would change the generation id, and a change of the definition ends the question.
+	in_node node1 sed -i 's|<genid>[^<]*</genid>||' "$KEPT/web1.xml"
+	in_node node1 vrms vm sync web1
+	vrms vm snapshot web1 old
 	cp "$SAN/disk/web1.raw" "$SAN/new/web1.raw"
 	in_node node1 sed -i 's|/srv/disk/|/srv/new/|' "$KEPT/web1.xml"
 	refused "web1 would start without the edit on node1" in_node node1 vrms vm start web1
 	refused "web1 would start without the edit on node1" in_node node2 vrms vm start web1
 	contains "the questions" "$(vrms vm start web1 --dry-run --json)" "web1 would start without the edit"
+	stop_vrmsd node1
+	refused "web1 would start without the edit on this host" in_node node1 vrms vm start web1
+	start_vrmsd_again node1
 	vm_is web1 "" Stopped
+
+	# A command that has stopped the VM starts it again without a question.
+	vrms vm start web1 --yes
+	vrms vm restore web1 old
+	vm_is web1 "" Started
+	vrms vm stop web1
+	refused "web1 would start without the edit on node1" vrms vm start web1
+
 	rm "$SAN/new/web1.raw" "$DIR/nodes/node1$KEPT/web1.conflict-refused"
+	lacks "would start without" vrms vm start web1 --dry-run --json
 	in_node node2 vrms vm start web1
 
 	vrms vm stop web1

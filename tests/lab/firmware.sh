@@ -9,11 +9,6 @@
 mark() { printf %s "$2" | in_node "$1" dd of="$VARIABLES" conv=notrunc status=none; } # HOST FOUR_LETTERS
 has_mark() { same "the variables on $1" "$2" "$(in_node "$1" head -c 4 "$VARIABLES")"; }
 is_copied() { wait_until 40 "$2 has the variables of $1" has_copy "$2" nvram "$1" "$VARIABLES"; } # FROM TO
-lacks_vrmsd() { has_no_process "$1" -x vrmsd; }
-stop_vrmsd() { # HOST
-	in_node "$1" kill "$(in_node "$1" pgrep -ox vrmsd)"
-	wait_until 120 "vrmsd of $1 has ended" lacks_vrmsd "$1"
-}
 start_vrmsd() { in_node "$1" setsid --fork sh -c 'exec vrmsd </dev/null >/dev/null 2>&1'; }
 
 set_up() {

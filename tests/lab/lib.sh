@@ -350,6 +350,10 @@ opinions() {
 }
 has_more_opinions() { [ "$(opinions "${@:2}")" -gt "$1" ]; } # COUNT STATE [HOST]
 
+stop_vrmsd() { # HOST
+	in_node "$1" pkill -TERM -o -x vrmsd
+	wait_until 120 "vrmsd of $1 has ended" has_no_process "$1" -x vrmsd
+}
 # The jobs of the new vrmsd look for their programs in the directory first.
 start_vrmsd_again() { # HOST [DIRECTORY]
 	wait_until 60 "vrmsd of $1 has ended" has_no_process "$1" -x vrmsd

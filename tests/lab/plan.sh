@@ -199,11 +199,6 @@ start_vrmsd() { # NODE
 		in_node "$1" tee /run/vrms/vrmsd.conf >/dev/null
 	in_node "$1" sh -c 'PCMK_logfacility=none setsid vrmsd -c /run/vrms/vrmsd.conf >>/run/vrms/out 2>&1 </dev/null &'
 }
-has_ended() { has_no_process "$1" -x vrmsd; } # NODE
-stop_vrmsd() { # NODE
-	in_node "$1" pkill -TERM -o -x vrmsd
-	wait_until 30 "vrmsd of $1 has ended" has_ended "$1"
-}
 writings() { in_node "$1" jq -s '[.[] | select(.event == "plan" and .state == "written")] | length' $JOURNAL; } # NODE
 has_written() { [ "$(writings "$1")" -gt 0 ]; } # NODE
 # No grep -q here: it would end the pipe before the CIB does.

@@ -111,10 +111,6 @@ a_drain_keeps_its_place_in_the_line() {
 	vrms undrain node1
 }
 
-stop_daemon() { # HOST
-	in_node "$1" pkill -TERM -o -x vrmsd
-	wait_until 60 "vrmsd of $1 has ended" has_no_process "$1" -x vrmsd
-}
 a_slow_answer_ends_no_turn() {
 	local host
 	hold_turn slow idle2
@@ -127,7 +123,7 @@ a_slow_answer_ends_no_turn() {
 		in_node "$host" pkill -CONT -o -x vrmsd
 	done
 	for host in node2 node1; do
-		stop_daemon "$host"
+		stop_vrmsd "$host"
 		sleep 5
 		start_vrmsd_again "$host"
 	done
@@ -140,7 +136,7 @@ a_slow_answer_ends_no_turn() {
 
 # The constraint stands for that of a command which has ended on node3.
 leave_a_move_of_node3() {
-	stop_daemon node3
+	stop_vrmsd node3
 	in_node "$ASK" cibadmin --create --scope constraints --xml-text '<rsc_location id="vrms-move-run2" rsc="run2">
 		<rule id="vrms-move-run2-by-node3" score="INFINITY">
 		<expression id="vrms-move-run2-node" attribute="#uname" operation="eq" value="'"$(host_of run2)"'"/>
