@@ -29,11 +29,6 @@ start_vrmsd() { # NODE SETTING...
 	in_node "$node" sh -c 'PCMK_logfacility=none setsid vrmsd -c /run/vrms/vrmsd.conf -v >>/run/vrms/out 2>&1 </dev/null &'
 	wait_until 30 "vrmsd of $node listens" listens "$node"
 }
-stop_vrmsd() { # NODE
-	in_node "$1" pkill -TERM -o -x vrmsd
-	wait_until 30 "vrmsd of $1 has ended" is_without_vrmsd "$1"
-}
-is_without_vrmsd() { has_no_process "$1" -x vrmsd; }
 journal() { in_node "$1" cat $JOURNAL; } # NODE
 # The last words of vm-watch about its two connections, since the daemon's last start.
 listens() {
@@ -293,6 +288,30 @@ libvirtd_missed_it() {
 	settled vmio
 }
 
+# QEMU finishes a migration while libvirtd is dead, and no host has received the guest.
+stranded_by_a_migration() {
+	local at
+	settled vm1
+	in_node "$node" kill -KILL "$(libvirtd_pid "$node")"
+	in_node "$node" python3 - <<-'END'
+		import glob, json, socket
+		sink = socket.create_server(("127.0.0.1", 0))
+		monitor = socket.socket(socket.AF_UNIX)
+		monitor.connect(glob.glob("/var/lib/libvirt/qemu/domain-*-vm1/monitor.sock")[0])
+		migrate = {"execute": "migrate", "arguments": {"uri": "tcp:%s:%d" % sink.getsockname()}}
+		monitor.sendall(json.dumps({"execute": "qmp_capabilities"}).encode() + json.dumps(migrate).encode())
+		sink.accept()[0].makefile("rb").read()
+	END
+	at=$(now_ms)
+	start_libvirtd "$node"
+	same "the state" "paused (migrating)" "$(in_node "$node" virsh -q domstate --reason vm1)"
+	wait_until 120 "the next monitor fails, and Pacemaker stops it" has_stop "$node" vm1 "$at"
+	wait_until 60 "the guest runs again" runs_somewhere vm1
+	forget_failures vm1
+	settled vm1
+}
+runs_somewhere() { in_node "$(vm_node "$1")" virsh -q domstate "$1" | matches running; }
+
 helper_killed() {
 	local at pid
 	settled vm2
@@ -441,6 +460,7 @@ run_case no_false_report "a migration, a restart and a stop by the cluster are n
 run_case unmanaged "a machine that the cluster does not manage is not reported"
 run_case libvirtd_killed "libvirtd killed: a death is reported all the same"
 run_case libvirtd_missed_it "what libvirtd could not tell is found when it is back"
+run_case stranded_by_a_migration "a guest that a dead libvirtd has left paused for a migration is restarted"
 run_case helper_killed "vm-watch killed: vrmsd lives, the report arrives late but once"
 run_case told "status, events and explain tell of a machine"
 run_case pacemaker_restarted "Pacemaker restarted: vrmsd is connected again and sees the next death"

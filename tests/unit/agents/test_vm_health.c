@@ -123,6 +123,8 @@ START_TEST(a_pause_does_not_count_as_silence)
 {
 	WORLD;
 
+	world->is_migrating = true;
+	world->migration_ms = FAKE_NEVER;
 	watch_for_hangs(world);
 	ck_assert(survives(world, 10, 0));
 	ck_assert(survives(world, 10, -EIO));
@@ -201,6 +203,23 @@ START_TEST(a_stopped_qemu_fails_after_25_s)
 	world->has_process = true;
 	world->process_state = VRMS_QEMU_STOPPED;
 	ck_assert_int_eq(count_silent_monitors(world, 0), 3);
+}
+END_TEST
+
+START_TEST(a_guest_that_is_paused_for_an_ended_migration_fails)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
+		       VIR_DOMAIN_PAUSED_MIGRATION);
+	world->is_migrating = true;
+	world->migration_ms = FAKE_NEVER;
+	ck_assert(succeeds(world, "monitor"));
+	world->is_migrating = false;
+	ck_assert(!succeeds(world, "monitor"));
+	fake_world_says(world, "paused for a migration that has ended");
+	ck_assert(!fake_world_has_called(&world->local, "resume"));
 }
 END_TEST
 
@@ -362,6 +381,7 @@ UNIT_MAIN("vm_health", a_full_file_system_is_no_failure,
 	  writes_excuse_a_silence_for_an_hour,
 	  the_time_of_a_hang_counts_from_the_last_write_or_the_return_of_the_storage,
 	  a_domain_that_is_starting_up_is_destroyed_at_once, a_stopped_qemu_fails_after_25_s,
+	  a_guest_that_is_paused_for_an_ended_migration_fails,
 	  a_frozen_qemu_fails_and_gets_no_shutdown, a_qemu_that_waits_for_its_storage_is_not_frozen,
 	  a_crash_loop_gets_another_host_and_then_growing_pauses,
 	  a_threshold_or_a_follower_prevents_the_ban, no_ban_displaces_a_healthy_resource,
