@@ -31,7 +31,7 @@ static const char longdesc[] =
     "all parameters of ocf:heartbeat:VirtualDomain with the same meaning, and some of its own. "
     "\"vrms setup --change-over\" switches running VMs from that agent to this one.\n\n"
     "A VM has failed if it has crashed, or is paused by a panic, a watchdog, an error of KVM or a "
-    "migration that has ended. "
+    "migration or save that has ended. "
     "So has one whose QEMU has not answered vrmsd for about half a minute, although its storage "
     "works. After an I/O error, on_io_error decides. The VM has not failed if an admin has paused "
     "it, or while it is migrating, being "

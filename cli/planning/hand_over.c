@@ -129,7 +129,8 @@ void vrms_hand_over_end(void)
 
 	if (commit_delays((struct vrms_cib_moves){0}, &why) < 0) {
 		fprintf(stderr,
-			"the stops of connections may stay delayed until the next undrain: %s\n",
+			"the stops of connections may stay delayed until the next drain or this "
+			"host's undrain: %s\n",
 			why.text);
 	}
 }

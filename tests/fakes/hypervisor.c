@@ -235,6 +235,14 @@ static int get_silence(struct vrms_hypervisor *port, const char *uuid, int64_t *
 	return fake_enter_domain(port, "get_silence", uuid, &domain, error);
 }
 
+static bool is_stranded(struct vrms_hypervisor *port, const char *uuid)
+{
+	struct fake_domain *domain;
+
+	return fake_enter_domain(port, "is_stranded", uuid, &domain, NULL) == 0 &&
+	       of(port)->is_stranded;
+}
+
 static int get_written(struct vrms_hypervisor *port, const char *uuid, int64_t *ret_bytes,
 		       struct vrms_error *error)
 {
@@ -262,6 +270,7 @@ static const struct vrms_hypervisor_ops ops = {
     .resume = resume,
     .ping_agent = ping_agent,
     .get_silence = get_silence,
+    .is_stranded = is_stranded,
     .get_written = get_written,
 };
 

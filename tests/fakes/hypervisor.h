@@ -49,6 +49,7 @@ struct fake_hypervisor {
 	char disk_errors[64];
 	int64_t disk_room_bytes;
 	int64_t silent_since_ms; /* 0: QEMU answers */
+	bool is_stranded;
 	int64_t written_bytes, bytes_per_question;
 	const char *xml;   /* what get_xml gives */
 	int created_state; /* 0: RUNNING */

@@ -305,12 +305,31 @@ stranded_by_a_migration() {
 	at=$(now_ms)
 	start_libvirtd "$node"
 	same "the state" "paused (migrating)" "$(in_node "$node" virsh -q domstate --reason vm1)"
-	wait_until 120 "the next monitor fails, and Pacemaker stops it" has_stop "$node" vm1 "$at"
+	wait_until 120 "Pacemaker stops it after the next monitor" has_stop "$node" vm1 "$at"
+	in_node "$node" grep -q "vm1: stays paused; making Pacemaker probe all hosts" /var/log/pacemaker/pacemaker.log
 	wait_until 60 "the guest runs again" runs_somewhere vm1
 	forget_failures vm1
 	settled vm1
 }
 runs_somewhere() { in_node "$(vm_node "$1")" virsh -q domstate "$1" | matches running; }
+
+# libvirt gives the same reason for the pause of a guest that was restored in a pause.
+restored_in_a_pause() {
+	local pid
+	settled vm1
+	in_node node1 crm_resource --resource vm1 --meta --set-parameter maintenance --parameter-value true
+	at_rest
+	in_node "$node" sh -c 'virsh save vm1 /tmp/vm1.saved && virsh restore --paused /tmp/vm1.saved && rm /tmp/vm1.saved'
+	same "the state" "paused (migrating)" "$(in_node "$node" virsh -q domstate --reason vm1)"
+	pid=$(qemu_pid vm1 "$node")
+	in_node node1 crm_resource --resource vm1 --meta --delete-parameter maintenance
+	in_node node1 crm_resource --resource vm1 --refresh
+	at_rest
+	same "its QEMU" "$pid" "$(qemu_pid vm1 "$node")"
+	same "the failures" 0 "$(fail_count vm1 "$node")"
+	in_node "$node" virsh resume vm1
+	settled vm1
+}
 
 helper_killed() {
 	local at pid
@@ -461,6 +480,7 @@ run_case unmanaged "a machine that the cluster does not manage is not reported"
 run_case libvirtd_killed "libvirtd killed: a death is reported all the same"
 run_case libvirtd_missed_it "what libvirtd could not tell is found when it is back"
 run_case stranded_by_a_migration "a guest that a dead libvirtd has left paused for a migration is restarted"
+run_case restored_in_a_pause "a guest that was restored in a pause has not failed"
 run_case helper_killed "vm-watch killed: vrmsd lives, the report arrives late but once"
 run_case told "status, events and explain tell of a machine"
 run_case pacemaker_restarted "Pacemaker restarted: vrmsd is connected again and sees the next death"

@@ -30,7 +30,6 @@ enum {
 	RESUME_RETRY_MS = 1000,
 	ELSEWHERE_MS = 100000, /* An array may take 90 s to take over. */
 	REOPENING_MS = 30000,
-	STRANDED_PROOF_MS = 2000, /* libvirt resumes or ends a guest within this time */
 	RESUMED_LAST = 0, /* This stands for the time of the first error after the last attempt. */
 	MARK_AGE_S_MAX = 30,
 	MARK_BYTES_MAX = 1 << 20,
@@ -250,33 +249,38 @@ static bool boots_again(struct vrms_vm *vm, const struct vrms_vm_look *look)
 	return true;
 }
 
-static bool is_paused_without_job(struct vrms_vm *vm, const struct vrms_domain_id *id)
-{
-	struct vrms_hypervisor *hypervisor = vm->hypervisor;
-	struct vrms_migration_progress progress = {0};
-	struct vrms_domain_view domain;
-	struct vrms_error ignored;
-
-	hypervisor->deadline_ms = answer_until_ms(vm);
-	return hypervisor->migration->poll(hypervisor, id->uuid, &progress, &ignored) == 0 &&
-	       progress.total_bytes == 0 &&
-	       hypervisor->ops->find(hypervisor, id->name, &domain, &ignored) == 0 &&
-	       domain.present && domain.state == VIR_DOMAIN_PAUSED &&
-	       domain.reason == VIR_DOMAIN_PAUSED_MIGRATION;
-}
-
-/* A libvirtd that has died at the end of a migration leaves the guest paused for good, if it does
- * not know the outcome or cannot resume it (qemuProcessRecoverMigrationOut()).  The guest may have
- * run on the target, so only a restart is safe. */
+/* If libvirtd dies at the end of a migration or a save, the next one leaves the guest paused when
+ * it does not know the outcome or cannot resume QEMU (qemuProcessRecoverJob()).  So does the death
+ * of a client between two phases of its migration (qemuMigrationAnyConnectionClosed()). */
 static bool is_stranded(struct vrms_vm *vm, const struct vrms_vm_look *look)
 {
-	if (vm->call->is_probe ||
-	    !vrms_vm_is_paused_by_migration(look->domain.state, look->domain.reason) ||
-	    !is_paused_without_job(vm, &look->id)) {
-		return false;
+	int state = look->domain.state, reason = look->domain.reason;
+	bool is_saved = state == VIR_DOMAIN_PAUSED &&
+			(reason == VIR_DOMAIN_PAUSED_SAVE || reason == VIR_DOMAIN_PAUSED_DUMP);
+
+	vm->hypervisor->deadline_ms = answer_until_ms(vm);
+	return (is_saved || vrms_vm_is_paused_by_migration(state, reason)) &&
+	       vm->hypervisor->ops->is_stranded(vm->hypervisor, look->id.uuid);
+}
+
+/* The guest may run or have run on an unknown target, so it is not resumed.  Pacemaker probes all
+ * hosts first, and restarts the VM when the probe fails here.  If it cannot be made to, the record
+ * makes the next start ask the other hosts. */
+static int judge_stranded(struct vrms_vm *vm, const struct vrms_vm_look *look,
+			  struct vrms_error *error)
+{
+	vrms_vm_forget_cache(vm);
+	if (!vm->call->is_probe) {
+		vrms_log(LOG_WARNING, "%s: stays paused; making Pacemaker probe all hosts",
+			 look->id.name);
+		if (vrms_vm_cluster_change(vm, "--refresh", vm->call->instance, NULL) ||
+		    !vrms_vm_destination_record(vm, vm->call->node, false)) {
+			return 0;
+		}
 	}
-	vrms_clock_sleep_ms(vm->call->clock, STRANDED_PROOF_MS);
-	return is_paused_without_job(vm, &look->id);
+	return vrms_error_set(error, -EIO,
+			      "domain \"%s\" is paused for a migration or a save that has ended",
+			      look->id.name);
 }
 
 static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
@@ -299,11 +303,7 @@ static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
 				      vrms_vm_health_text(look->health));
 	}
 	if (is_stranded(vm, look)) {
-		/* With this record, the next start asks the other hosts whether one has the VM. */
-		(void)vrms_vm_destination_record(vm, vm->call->node, false);
-		return vrms_error_set(error, -EIO,
-				      "domain \"%s\" is paused for a migration that has ended",
-				      look->id.name);
+		return judge_stranded(vm, look, error);
 	}
 	int rc = vrms_vm_frozen_check(vm, look, error);
 

@@ -115,8 +115,7 @@ static bool runs_well(int64_t deadline_ms)
 		return false;
 	}
 	return vrms_vm_health_from(answer.state, answer.reason) == VRMS_VM_HEALTHY &&
-	       !vrms_vm_state_is_unexplained(answer.state, answer.reason) &&
-	       !vrms_vm_is_paused_by_migration(answer.state, answer.reason);
+	       !vrms_vm_state_is_unexplained(answer.state, answer.reason);
 }
 
 static int print_metadata(void)

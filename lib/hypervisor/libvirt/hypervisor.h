@@ -97,6 +97,9 @@ struct vrms_hypervisor_ops {
 	/* For how long QEMU has owed libvirt an answer, or 0.  This does not wait for QEMU. */
 	int (*get_silence)(struct vrms_hypervisor *hypervisor, const char *uuid, int64_t *ret_ms,
 			   struct vrms_error *error);
+	/* Returns whether QEMU has stopped the guest to send its memory, and libvirt has no job any
+	 * more that would resume or end it.  Without an answer it returns false. */
+	bool (*is_stranded)(struct vrms_hypervisor *hypervisor, const char *uuid);
 	/* What the guest has written to all its disks since QEMU's start. */
 	int (*get_written)(struct vrms_hypervisor *hypervisor, const char *uuid, int64_t *ret_bytes,
 			   struct vrms_error *error);

@@ -59,7 +59,7 @@ static int ping(struct vrms_hypervisor *hypervisor, struct vrms_error *error)
 }
 
 /* QEMU is asked only while its monitor is free: the question would wait for it. */
-static bool has_kvm_failed(virDomainPtr domain)
+static bool has_run_state(virDomainPtr domain, const char *quoted)
 {
 	virDomainControlInfo control;
 	char *answer VRMS_CLEANUP(vrms_freep) = NULL;
@@ -68,7 +68,7 @@ static bool has_kvm_failed(virDomainPtr domain)
 	       control.state == VIR_DOMAIN_CONTROL_OK &&
 	       virDomainQemuMonitorCommand(domain, "{\"execute\":\"query-status\"}", &answer, 0) ==
 		   0 &&
-	       strstr(answer, "\"internal-error\"") != NULL;
+	       strstr(answer, quoted) != NULL;
 }
 
 int vrms_libvirt_view(virDomainPtr domain, struct vrms_domain_view *view)
@@ -81,7 +81,8 @@ int vrms_libvirt_view(virDomainPtr domain, struct vrms_domain_view *view)
 	    virDomainGetUUIDString(domain, view->id.uuid) < 0) {
 		return -1;
 	}
-	if (vrms_vm_state_is_unexplained(view->state, view->reason) && has_kvm_failed(domain)) {
+	if (vrms_vm_state_is_unexplained(view->state, view->reason) &&
+	    has_run_state(domain, "\"internal-error\"")) {
 		view->reason = VRMS_PAUSED_KVM_ERROR;
 	}
 	(void)snprintf(view->id.name, sizeof(view->id.name), "%s", name);
@@ -182,6 +183,29 @@ static int get_silence(struct vrms_hypervisor *hypervisor, const char *uuid, int
 
 	*ret_ms = rc == 0 ? call.number : 0;
 	return rc;
+}
+
+/* libvirt ends a job only after it has resumed or ended the guest.  Its reason for the pause does
+ * not suffice, because a guest that was restored in a pause has that of a migration too
+ * (qemuProcessStart()).  The run states are those of qapi/run-state.json in QEMU. */
+static int on_is_stranded(struct vrms_libvirt_call *call, virDomainPtr domain)
+{
+	virDomainJobInfo job;
+
+	if (virDomainGetJobInfo(domain, &job) < 0) {
+		return -1;
+	}
+	call->number =
+	    job.type == VIR_DOMAIN_JOB_NONE && (has_run_state(domain, "\"postmigrate\"") ||
+						has_run_state(domain, "\"finish-migrate\""));
+	return 0;
+}
+
+static bool is_stranded(struct vrms_hypervisor *hypervisor, const char *uuid)
+{
+	struct vrms_libvirt_call call = {.on_domain = on_is_stranded};
+
+	return vrms_libvirt_run(hypervisor, uuid, &call, NULL) == 0 && call.number != 0;
 }
 
 static int on_get_written(struct vrms_libvirt_call *call, virDomainPtr domain)
@@ -330,6 +354,7 @@ static const struct vrms_hypervisor_ops ops = {
     .resume = resume,
     .ping_agent = ping_agent,
     .get_silence = get_silence,
+    .is_stranded = is_stranded,
     .get_written = get_written,
 };
 

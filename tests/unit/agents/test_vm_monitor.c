@@ -71,8 +71,6 @@ START_TEST(pauses_by_somebodys_will_are_no_failure)
 	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_USER);
 	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
 	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_MIGRATION);
-	world->is_migrating = true;
-	world->migration_ms = FAKE_NEVER;
 	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
 	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_SAVE);
 	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
