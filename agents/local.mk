@@ -74,6 +74,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/migration/plan.c \
 	agents/vm/migration/refresh.c agents/vm/migration/refresh.h \
 	agents/vm/migration/retry.c agents/vm/migration/retry.h \
+	agents/vm/migration/stranded.c agents/vm/migration/stranded.h \
 	agents/vm/migration/vm_migration_job.c agents/vm/migration/vm_migration_job.h
 VM_LIBS = agents/libvrms-vm.a $(DEFINITION_LIBS) lib/pacemaker/libvrms-pacemaker.a $(LVM_LIBS) lib/hypervisor/libvrms-domain-xml.a $(VM_TABLE_LIBS) $(VM_HOST_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
 

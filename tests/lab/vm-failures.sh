@@ -306,7 +306,7 @@ stranded_by_a_migration() {
 	start_libvirtd "$node"
 	same "the state" "paused (migrating)" "$(in_node "$node" virsh -q domstate --reason vm1)"
 	wait_until 120 "Pacemaker stops it after the next monitor" has_stop "$node" vm1 "$at"
-	in_node "$node" grep -q "vm1: stays paused; making Pacemaker probe all hosts" /var/log/pacemaker/pacemaker.log
+	in_node "$node" grep -q "paused for a migration or a save that has ended" /var/log/pacemaker/pacemaker.log
 	wait_until 60 "the guest runs again" runs_somewhere vm1
 	forget_failures vm1
 	settled vm1

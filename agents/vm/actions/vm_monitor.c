@@ -15,6 +15,7 @@
 #include "agents/vm/disks/overlay.h"
 #include "agents/vm/vm_record.h"
 #include "agents/vm/migration/refresh.h"
+#include "agents/vm/migration/stranded.h"
 #include "agents/vm/disks/volumes.h"
 #include "agents/vm/guest/wait.h"
 #include "common/file.h"
@@ -249,40 +250,6 @@ static bool boots_again(struct vrms_vm *vm, const struct vrms_vm_look *look)
 	return true;
 }
 
-/* If libvirtd dies at the end of a migration or a save, the next one leaves the guest paused when
- * it does not know the outcome or cannot resume QEMU (qemuProcessRecoverJob()).  So does the death
- * of a client between two phases of its migration (qemuMigrationAnyConnectionClosed()). */
-static bool is_stranded(struct vrms_vm *vm, const struct vrms_vm_look *look)
-{
-	int state = look->domain.state, reason = look->domain.reason;
-	bool is_saved = state == VIR_DOMAIN_PAUSED &&
-			(reason == VIR_DOMAIN_PAUSED_SAVE || reason == VIR_DOMAIN_PAUSED_DUMP);
-
-	vm->hypervisor->deadline_ms = answer_until_ms(vm);
-	return (is_saved || vrms_vm_is_paused_by_migration(state, reason)) &&
-	       vm->hypervisor->ops->is_stranded(vm->hypervisor, look->id.uuid);
-}
-
-/* The guest may run or have run on an unknown target, so it is not resumed.  Pacemaker probes all
- * hosts first, and restarts the VM when the probe fails here.  If it cannot be made to, the record
- * makes the next start ask the other hosts. */
-static int judge_stranded(struct vrms_vm *vm, const struct vrms_vm_look *look,
-			  struct vrms_error *error)
-{
-	vrms_vm_forget_cache(vm);
-	if (!vm->call->is_probe) {
-		vrms_log(LOG_WARNING, "%s: stays paused; making Pacemaker probe all hosts",
-			 look->id.name);
-		if (vrms_vm_cluster_change(vm, "--refresh", vm->call->instance, NULL) ||
-		    !vrms_vm_destination_record(vm, vm->call->node, false)) {
-			return 0;
-		}
-	}
-	return vrms_error_set(error, -EIO,
-			      "domain \"%s\" is paused for a migration or a save that has ended",
-			      look->id.name);
-}
-
 static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
 			struct vrms_error *error)
 {
@@ -302,8 +269,10 @@ static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
 		return vrms_error_set(error, -EIO, "domain \"%s\" is %s", look->id.name,
 				      vrms_vm_health_text(look->health));
 	}
-	if (is_stranded(vm, look)) {
-		return judge_stranded(vm, look, error);
+	vm->hypervisor->deadline_ms = answer_until_ms(vm);
+	if (vrms_vm_is_stranded(vm, &look->domain)) {
+		vrms_vm_forget_cache(vm);
+		return vrms_vm_stranded_fail(vm, error);
 	}
 	int rc = vrms_vm_frozen_check(vm, look, error);
 
@@ -377,8 +346,9 @@ int vrms_vm_monitor(struct vrms_vm *vm, struct vrms_error *error)
 		return 0; /* The guest has not failed, and must not be started again. */
 	}
 	rc = judge(vm, &look, error);
-	/* This comes last, because only the record shows the VM until the probe's result does. */
-	if (look.is_active && vm->call->is_probe) {
+	/* This comes last, because only the record shows the VM until the probe's result does.  The
+	 * start that follows a failure still needs it. */
+	if (rc == 0 && look.is_active && vm->call->is_probe) {
 		vrms_vm_destination_clear_if_here(vm);
 	}
 	return rc;

@@ -12,6 +12,7 @@
 #include "agents/vm/guest/order.h"
 #include "agents/vm/disks/overlay.h"
 #include "agents/vm/migration/refresh.h"
+#include "agents/vm/migration/stranded.h"
 #include "agents/vm/guest/saved.h"
 #include "agents/vm/actions/stop_cause.h"
 #include "agents/vm/disks/volumes.h"
@@ -86,12 +87,14 @@ static enum readiness judge(const struct vrms_domain_view *domain)
  * down for as long as the stop may take.  The target holds no guest yet.  The source runs on at
  * once if it can; after the switch-over it must not, for the target may have written to the disks.
  */
-static bool is_stranded(const struct vrms_vm *vm, const struct vrms_domain_view *domain,
-			int64_t waited_ms)
+static bool stays_paused(struct vrms_vm *vm, const struct vrms_domain_view *domain,
+			 int64_t waited_ms)
 {
-	return domain->state == VIR_DOMAIN_PAUSED &&
-	       domain->reason == VIR_DOMAIN_PAUSED_MIGRATION &&
-	       (!vm->has_run_here || waited_ms >= TURN_BACK_MS);
+	/* The question would wait for a QEMU that is stuck in its migration. */
+	if (domain->state == VIR_DOMAIN_PAUSED && domain->reason == VIR_DOMAIN_PAUSED_MIGRATION) {
+		return !vm->has_run_here || waited_ms >= TURN_BACK_MS;
+	}
+	return vrms_vm_is_stranded(vm, domain);
 }
 
 /* What will be the same at the next try. */
@@ -188,7 +191,7 @@ static bool shut_down(struct vrms_vm *vm, const struct vrms_domain_id *id)
 			return true;
 		}
 		if (rc == 0 && !farewell.was_told &&
-		    is_stranded(vm, &domain, vrms_vm_now_ms(vm) - began_ms)) {
+		    stays_paused(vm, &domain, vrms_vm_now_ms(vm) - began_ms)) {
 			vrms_log(LOG_NOTICE, "%s: paused by a migration that does not end",
 				 id->name);
 			return false;

@@ -185,7 +185,7 @@ static int get_silence(struct vrms_hypervisor *hypervisor, const char *uuid, int
 	return rc;
 }
 
-/* libvirt ends a job only after it has resumed or ended the guest.  Its reason for the pause does
+/* While libvirt has a job, it may still resume or end the guest.  Its reason for the pause does
  * not suffice, because a guest that was restored in a pause has that of a migration too
  * (qemuProcessStart()).  The run states are those of qapi/run-state.json in QEMU. */
 static int on_is_stranded(struct vrms_libvirt_call *call, virDomainPtr domain)

@@ -204,21 +204,29 @@ START_TEST(a_stopped_qemu_fails_after_25_s)
 }
 END_TEST
 
-START_TEST(a_stranded_guest_fails_its_probe_and_is_not_resumed)
+START_TEST(a_stranded_guest_fails_and_is_not_resumed)
 {
 	static const int reasons[] = {VIR_DOMAIN_PAUSED_MIGRATION, VIR_DOMAIN_PAUSED_POSTCOPY,
-				      VIR_DOMAIN_PAUSED_SAVE, VIR_DOMAIN_PAUSED_DUMP,
-				      VIR_DOMAIN_PAUSED_USER};
+				      VIR_DOMAIN_PAUSED_SAVE, VIR_DOMAIN_PAUSED_DUMP};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(reasons); i++) {
 		WORLD;
 
 		fake_world_boot(world);
-		world->call.interval_ms = 0;
 		fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED, reasons[i]);
+		world->local.is_stranded = true;
+		ck_assert(succeeds(world, "monitor")); /* The CIB does not answer. */
+		world->cib = "<xpath-query/>";
+		world->local.is_stranded = false;
 		ck_assert(succeeds(world, "monitor"));
 		world->local.is_stranded = true;
-		ck_assert(succeeds(world, "monitor") == (reasons[i] == VIR_DOMAIN_PAUSED_USER));
+		ck_assert(!succeeds(world, "monitor"));
+		fake_world_says(world, "a migration or a save that has ended");
+		ck_assert_ptr_nonnull(strstr(world->programs, "vrms-migration-web"));
+		int64_t began_ms = world->now_ms;
+
+		ck_assert(succeeds(world, "stop"));
+		ck_assert_int_lt(world->now_ms - began_ms, 15000);
 		ck_assert(!fake_world_has_called(&world->local, "resume"));
 	}
 }
@@ -382,8 +390,8 @@ UNIT_MAIN("vm_health", a_full_file_system_is_no_failure,
 	  writes_excuse_a_silence_for_an_hour,
 	  the_time_of_a_hang_counts_from_the_last_write_or_the_return_of_the_storage,
 	  a_domain_that_is_starting_up_is_destroyed_at_once, a_stopped_qemu_fails_after_25_s,
-	  a_stranded_guest_fails_its_probe_and_is_not_resumed,
-	  a_frozen_qemu_fails_and_gets_no_shutdown, a_qemu_that_waits_for_its_storage_is_not_frozen,
+	  a_stranded_guest_fails_and_is_not_resumed, a_frozen_qemu_fails_and_gets_no_shutdown,
+	  a_qemu_that_waits_for_its_storage_is_not_frozen,
 	  a_crash_loop_gets_another_host_and_then_growing_pauses,
 	  a_threshold_or_a_follower_prevents_the_ban, no_ban_displaces_a_healthy_resource,
 	  only_a_missing_cd_that_the_vm_can_spare_is_ejected)
