@@ -70,6 +70,8 @@ a_new_client_meets_the_hand_over() {
 	holder=$(node_of_others "$(dc)")
 	trap 'in_node "$holder" pkill -CONT -x pacemaker-based; in_node node5 nft flush ruleset' EXIT
 	ASK=$(dc) log=$DIR/nodes/$holder/var/log/pacemaker/pacemaker.log
+	# A busy holder runs one action at a time, and the stop of another connection cannot end while its CIB stands still.
+	move_connection node4 "$ASK"
 	move_connection node5 "$holder"
 	controller=$(in_node "$holder" pgrep -x pacemaker-contr)
 	in_node node5 nft "add table inet wall; add chain inet wall in { type filter hook input priority 0; };
